@@ -72,9 +72,13 @@ func (t *table) troubleSince(border int64) []*Row {
 func (c *comparison) backdate(begun []*Row) {
 	for _, r := range c.rows {
 		for _, b := range begun {
-			if b.Service == r.Service && b.Name == r.Name && b.Value == r.Value && b.Level == r.Level {
+			same := b.Service == r.Service && b.Name == r.Name && b.Value == r.Value && b.Level == r.Level
+			if same {
 				r.begin(b.since)
 				r.Events = b.Events
+			}
+			if same && b.Title == r.Title {
+				break // Further rows have other errors behind the same message.
 			}
 		}
 	}

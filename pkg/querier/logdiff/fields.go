@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 )
@@ -25,11 +26,16 @@ type entry struct {
 	fields []labels.Label
 	// loose are the fields that the parser would read with their punctuation, or not at all.
 	loose []string
+
+	meaning *meaning.Entry
+	failure meaning.Failure
 }
 
 // parse extracts the fields of a line in JSON, and the pairs of key and value of any other line.
 func (t *table) parse(set labels.Labels, e *engine.LogEntry) entry {
 	out := entry{LogEntry: e, labels: set, level: cmp.Or(e.Metadata.Get(levelLabel), set.Get(levelLabel))}
+	out.meaning = meaning.Read(e.Line, e.Metadata)
+	out.failure = out.meaning.Failure()
 	if t.req.Patterns {
 		return out
 	}

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"logstore/pkg/format/logline/meaning"
 )
 
 // nearlyAll is the share from which a statement holds for a set of lines.
@@ -171,7 +173,7 @@ func (t *table) common(s *service, r *Row) []string {
 	for v, n := range counts {
 		name := v.field.name
 		if name == r.Name || all < minLines || float64(n) < nearlyAll*float64(all) || isLevel(name) ||
-			len(r.With) > 0 && slices.Contains(causeKeys, name) {
+			len(r.With) > 0 && meaning.NamesError(name) || name == meaning.EventName && v.value == r.Value {
 			continue
 		}
 		if now := t.tally(v.lines).now; 2*(now-n) < s.total.now-all && 2*now < s.total.now+all {

@@ -3,25 +3,22 @@ package logdiff
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"slices"
 	"time"
+
+	"logstore/pkg/format/logline/meaning"
 )
 
 // sameInstant is the time within which the lines of one stack trace are written.
 const sameInstant = int64(100 * time.Millisecond)
 
-var (
-	// frames matches the frames of a stack trace of Python, Java or JavaScript.
-	frames = regexp.MustCompile(`^\S*\s*(File ".*", line |at \S+ ?\(.*\)$)`)
-	// thrown matches the line of a stack trace that has the exception.
-	thrown = regexp.MustCompile(`^(\S+ ){0,2}[\w.]*(Error|Exception)(:|$)`)
-)
+// maxErrorRows limits the rows of the new errors behind one message.
+const maxErrorRows = 3
 
 // foldStackTraces reports a stack trace that was written line by line in one row: the new errors that began in the
 // same instant as one of its frames. The row shows the exception, and has the strength of the strongest line.
 func foldStackTraces(list []*Row) (out []*Row) {
-	isFrame := func(r *Row) bool { return r.isNew() && r.isError() && frames.MatchString(r.Value) }
+	isFrame := func(r *Row) bool { return r.isNew() && r.isError() && meaning.IsFrame(r.Value) }
 	slices.SortStableFunc(list, func(a, b *Row) int { return cmp.Compare(b.strength(), a.strength()) })
 	for i := slices.IndexFunc(list, isFrame); i >= 0; i = slices.IndexFunc(list, isFrame) {
 		var trace []*Row
@@ -33,7 +30,7 @@ func foldStackTraces(list []*Row) (out []*Row) {
 			}
 			return belongs
 		})
-		shown := max(0, slices.IndexFunc(trace, func(r *Row) bool { return thrown.MatchString(r.Value) }))
+		shown := max(0, slices.IndexFunc(trace, func(r *Row) bool { return meaning.IsException(r.Value) }))
 		lead := *trace[shown] // The alarms of the service keep the row as it is.
 		for _, r := range slices.Delete(trace, shown, shown+1) {
 			lead.fold(r)
@@ -46,12 +43,13 @@ func foldStackTraces(list []*Row) (out []*Row) {
 }
 
 // foldTogether reports patterns that came or went together in one row, as the lines of one code path do. New warnings
-// and errors keep their rows, unless they have the same message.
+// and errors keep their rows, unless they have the same message and the same error, or the message has many.
 func foldTogether(list []*Row) []*Row {
 	slices.SortStableFunc(list, func(a, b *Row) int {
 		return cmp.Or(cmp.Compare(rank(b.notice), rank(a.notice)), cmp.Compare(b.score, a.score))
 	})
 	var out []*Row
+	newRows := map[string]int{} // by message
 	for _, r := range list {
 		i := slices.IndexFunc(out, func(lead *Row) bool {
 			switch {
@@ -60,12 +58,14 @@ func foldTogether(list []*Row) []*Row {
 			case lead.wrong != r.wrong || lead.isNew() != r.isNew() || lead.hasFallen() != r.hasFallen():
 				return false
 			case r.wrong && r.isNew():
-				return r.Value == lead.Value && r.Level == lead.Level
+				ownError := r.Title != lead.Title && newRows[r.Value] < maxErrorRows
+				return r.Value == lead.Value && r.Level == lead.Level && !ownError
 			}
 			return r.Change != changeLevel && r.movedWith(lead)
 		})
 		if i < 0 {
 			out = append(out, r)
+			newRows[r.Value] += rank(r.isNew())
 		} else {
 			out[i].fold(r)
 		}

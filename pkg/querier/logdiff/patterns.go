@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/patterns/miner"
 )
 
@@ -16,8 +17,6 @@ const (
 	maxAllPatterns = 15_000
 	// maxLevels limits the levels of one service. Further ones count as no level.
 	maxLevels = 32
-	// maxCauses limits the templates of the error fields of one service.
-	maxCauses = 200
 	// wrongLevels are the levels of warnings and errors.
 	wrongLevels = "warn|warning|" + logline.ErrorLevels
 )
@@ -30,24 +29,22 @@ func isWarning(level string) bool { return logline.LevelOfName([]byte(level)) ==
 
 func isError(level string) bool { return isWrong(level) && !isWarning(level) }
 
-// causeKeys are the fields that say why something failed.
-var causeKeys = []string{"error", "err", "exception", "error_message", "exception_type", "exc_info"}
-
 // patternKey identifies a kind of line: a message at a level, and the error that the line names.
 type patternKey struct {
 	message *miner.Template
 	level   string
-	// cause is the template of the error, or nil. It is in the field causeField, or else in the entry's stack
-	// trace.
-	cause      *miner.Template
-	causeField fieldKey
+	// event is set if the lines have no body. message is its template then.
+	event *eventMessage
+	failureKey
 }
 
 // current returns the key with the templates that the miners have merged its templates into.
 func (k patternKey) current() patternKey {
 	k.message = k.message.Current()
-	if k.cause != nil {
-		k.cause = k.cause.Current()
+	for i, t := range k.templates {
+		if t != nil {
+			k.templates[i] = t.Current()
+		}
 	}
 	return k
 }
@@ -63,14 +60,21 @@ type pattern struct {
 	common   bool
 	// recurring is set if lines of this kind were found outside the lines that are compared.
 	recurring bool
+	// fits say how the parts of its error stand in their fields. wordings have its lines by the wording of the error,
+	// unless there are more than maxWordings.
+	fits     [failureParts]meaning.Fit
+	wordings []*pattern
 }
 
 // patternSet has the patterns of a service.
 type patternSet struct {
 	messages *miner.Miner
-	causes   *miner.Miner
-	byKey    map[patternKey]*pattern
-	patterns []*pattern
+	events   map[string]*eventMessage
+	// causes has a miner for each type of exception, and causeCount counts their templates.
+	causes     map[string]classMiner
+	causeCount int
+	byKey      map[patternKey]*pattern
+	patterns   []*pattern
 	// byMessage has the patterns of each message. resolve fills it.
 	byMessage map[*miner.Template][]*pattern
 	levels    map[string]string
@@ -81,7 +85,8 @@ func newPatternSet() patternSet {
 	cfg.MaxAliases = maxLines // Equal lines in both time ranges must get the same template.
 	return patternSet{
 		messages: miner.New(cfg),
-		causes:   miner.New(cfg),
+		events:   map[string]*eventMessage{},
+		causes:   map[string]classMiner{},
 		byKey:    map[patternKey]*pattern{},
 		levels:   map[string]string{},
 	}
@@ -106,15 +111,16 @@ func hasRoom(n, limit int, level string) bool {
 // patternOf returns the pattern and the message of a line. The pattern is nil if it does not exist and is not created.
 func (s *patternSet) patternOf(e *entry, create bool) (*pattern, string) {
 	match := s.messages.Add(e.Line, create && hasRoom(s.messages.Len(), maxPatterns, e.level))
-	if match.Template == nil {
-		return nil, match.Message
-	}
 	key := patternKey{message: match.Template, level: s.intern(e.level)}
-	if text, field := e.cause(); text != "" {
-		if key.cause = s.causes.Add(text, create && s.causes.Len() < maxCauses).Template; key.cause != nil {
-			key.causeField = field
+	if !e.meaning.HasBody() {
+		if key.event = s.eventOf(e, create); key.event != nil {
+			key.message = key.event.template
 		}
 	}
+	if key.message == nil {
+		return nil, match.Message
+	}
+	key.failureKey = s.failureOf(e, create)
 	p := s.byKey[key]
 	if p == nil && create {
 		p = &pattern{patternKey: key}
@@ -124,48 +130,8 @@ func (s *patternSet) patternOf(e *entry, create bool) (*pattern, string) {
 	return p, match.Message
 }
 
-// cause returns the error that a line names, and its field. Without a field it is taken from a stack trace.
-func (e *entry) cause() (string, fieldKey) {
-	for _, name := range causeKeys {
-		if text := e.Metadata.Get(name); text != "" {
-			return cmp.Or(raised(text), text), fieldKey{name: name}
-		}
-		for _, l := range e.fields {
-			if l.Name == name {
-				return cmp.Or(raised(l.Value), l.Value), e.key(name, e.parser)
-			}
-		}
-	}
-	_, rest, _ := strings.Cut(e.Line, "\n")
-	if text := raised(e.Line); rest != "" && text != "" {
-		return text, fieldKey{}
-	}
-	head, _, _ := strings.Cut(strings.TrimLeft(rest, "\r\n"), "\n")
-	class, _, _ := strings.Cut(head, ":")
-	class = strings.TrimSpace(class)
-	if strings.HasSuffix(class, "Exception") || strings.HasSuffix(class, "Error") {
-		return class, fieldKey{}
-	}
-	return "", fieldKey{}
-}
-
-// raised returns the exception of the last Python traceback in a text, or "": its first line that is not indented.
-func raised(text string) string {
-	i := strings.LastIndex(text, "Traceback (most recent call last):\n")
-	if i < 0 {
-		return ""
-	}
-	_, frames, _ := strings.Cut(text[i:], "\n")
-	for line := range strings.Lines(frames) {
-		if isLetter(line[0]) {
-			return strings.TrimSpace(line)
-		}
-	}
-	return ""
-}
-
-// resolve unites the patterns whose templates the miners have merged.
-func (s *patternSet) resolve() {
+// resolve unites the patterns whose templates the miners have merged, and then replaces each by its parts.
+func (s *patternSet) resolve(split func(*pattern) []*pattern) {
 	old := s.patterns
 	s.patterns, s.byKey, s.byMessage = nil, map[patternKey]*pattern{}, map[*miner.Template][]*pattern{}
 	for _, p := range old {
@@ -174,10 +140,15 @@ func (s *patternSet) resolve() {
 		if into == nil {
 			s.byKey[p.patternKey] = p
 			s.patterns = append(s.patterns, p)
-			s.byMessage[p.message] = append(s.byMessage[p.message], p)
 			continue
 		}
 		into.lines = append(into.lines, p.lines...)
+		for i, fit := range p.fits {
+			into.fits[i] |= fit
+		}
+		for _, w := range p.wordings {
+			into.addWording(w.wording, w.lines...)
+		}
 		into.examples, into.common = append(into.examples, p.examples...), into.common || p.common
 		for _, q := range p.quantities {
 			if same := into.quantity(q.anchor, q.unit); same != nil {
@@ -186,8 +157,12 @@ func (s *patternSet) resolve() {
 			}
 		}
 	}
-	for _, p := range s.patterns {
+	old, s.patterns = s.patterns, nil
+	for _, p := range old {
 		slices.Sort(p.lines)
+		list := split(p)
+		s.patterns = append(s.patterns, list...)
+		s.byMessage[p.message] = append(s.byMessage[p.message], list...)
 	}
 }
 
@@ -209,15 +184,15 @@ func (t *table) patternRow(s *service, p *pattern, c *tally) *Row {
 	r := t.row(s, p.lines, c)
 	r.Kind, r.Value, r.Level, r.wrong = kindPattern, p.message.Message(), p.level, isWrong(p.level)
 	r.LogQL, r.pattern = t.patternQuery(s, p), p
-	if p.cause != nil && (!t.req.Patterns && r.wrong || s.hasOtherCause(p)) {
-		r.With = []string{cmp.Or(p.causeField.name, "exception") + "=" + p.cause.Message()}
+	if p.hasFailure() && (!t.req.Patterns && r.wrong || p.event != nil || s.hasOtherCause(p)) {
+		r.With, r.Title = p.describe(), p.title()
 	}
 	return r
 }
 
 // hasOtherCause reports whether the message of a pattern also occurs with another error, or with none.
 func (s *patternSet) hasOtherCause(p *pattern) bool {
-	return slices.ContainsFunc(s.byMessage[p.message], func(o *pattern) bool { return o.cause != p.cause })
+	return slices.ContainsFunc(s.byMessage[p.message], func(o *pattern) bool { return o.failureKey != p.failureKey })
 }
 
 // hasOtherLevel reports whether the message of a pattern also occurs at another level.

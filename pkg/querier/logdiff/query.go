@@ -40,13 +40,11 @@ func (t *table) patternQuery(s *service, p *pattern) string {
 	if s.hasOtherLevel(p) {
 		query += fmt.Sprintf(" | %s=%q", levelLabel, p.level)
 	}
-	if p.cause != nil && s.hasOtherCause(p) {
-		expr := expressionOf(p.cause.String(), ".+")
-		if f := p.causeField; f.name == "" {
-			query += " |~ " + strconv.Quote(expr)
-		} else {
-			query = fmt.Sprintf("%s | %s=~%q", withStage(query, f.extraction()), f.name, "(?s).*"+expr+`\s*`)
-		}
+	if p.hasFailure() && (p.event != nil || s.hasOtherCause(p)) {
+		query = p.withFailure(query)
+	}
+	if p.event != nil {
+		return query + p.event.stages()
 	}
 	return query + " |> " + strconv.Quote(p.message.String())
 }

@@ -25,21 +25,22 @@ const (
 // the other time range that the sample missed. A line that comes now and then is no change.
 func (t *table) findRecurring(ctx context.Context, q *sampler.Source, sampled bool) error {
 	var wrong bool
-	var filters []string
+	var filters, queries []string
 	for _, s := range t.order {
 		for _, p := range s.patterns {
 			switch {
 			case len(p.lines) >= 2*minLines || t.tally(p.lines).other > 0:
 			case isWrong(p.level):
 				wrong = true
-			case len(filters) < maxSearched:
+			case p.event != nil && len(queries) < maxSearched:
+				queries = append(queries, t.selected(s)+p.event.stages())
+			case p.event == nil && len(filters) < maxSearched:
 				filters = append(filters, strconv.Quote(p.message.Words()))
 			default:
 				p.recurring = sampled // The sample alone does not show that the pattern is new.
 			}
 		}
 	}
-	var queries []string
 	if wrong {
 		queries = append(queries, fmt.Sprintf("%s | %s=~%q", t.req.Query, levelLabel, wrongLevels))
 	}

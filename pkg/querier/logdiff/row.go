@@ -29,6 +29,8 @@ type Row struct {
 	Name    string `json:"name"`
 	Value   string `json:"value"`
 	Level   string `json:"level,omitempty"`
+	// Title is the message of a pattern together with its error, if the row names one.
+	Title string `json:"title,omitempty"`
 	// Change says what happened. It is empty in a list of all patterns.
 	Change string `json:"change,omitempty"`
 	// Whole is set if the row is about all lines of the service, or about all lines of the query if Service is empty.
@@ -100,6 +102,7 @@ type Related struct {
 	Service    string `json:"service"`
 	Name       string `json:"name,omitempty"`
 	Value      string `json:"value"`
+	Title      string `json:"title,omitempty"`
 	Level      string `json:"level,omitempty"`
 	Change     string `json:"change"`
 	Since      string `json:"since"`
@@ -115,6 +118,7 @@ func (r *Row) fold(other *Row) {
 			Service:    other.Service,
 			Name:       other.Name,
 			Value:      other.Value,
+			Title:      other.Title,
 			Since:      other.Since,
 			Level:      other.Level,
 			Change:     other.Change,

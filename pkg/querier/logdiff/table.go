@@ -159,6 +159,7 @@ func (t *table) add(stream labels.Labels, read *engine.LogEntry, now bool, weigh
 	t.patterns += len(s.patterns) - known
 	if p != nil {
 		p.lines = append(p.lines, index)
+		p.noteFailure(&e, index)
 	}
 	if !t.req.Patterns {
 		t.addFields(s, &e, p, message)
@@ -211,7 +212,7 @@ func (t *table) note(s *service, key fieldKey, value string) {
 func (t *table) finish(present time.Time) {
 	t.present = present
 	for _, s := range t.order {
-		s.resolve()
+		s.resolve(t.splitByWording)
 	}
 	t.measure()
 }

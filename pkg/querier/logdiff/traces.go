@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
-	"strings"
 )
 
 // A slow service need not write other lines or numbers. If lines have trace IDs, it shows in the time between two
@@ -18,8 +17,6 @@ const (
 	withinFactor  = 20
 	// minStep is the least 95th percentile of slow steps, in seconds. Shorter ones may be the skew of clocks.
 	minStep = 0.05
-	// minTraceID is the least length of a trace ID.
-	minTraceID = 8
 )
 
 // tracedLine is a line that has a trace ID.
@@ -36,30 +33,11 @@ type step struct {
 	to   *service
 }
 
-var (
-	traceSeed = maphash.MakeSeed()
-	traceKeys = []string{"trace_id", "traceId", "traceID", "TraceID", "TraceId", "traceid"}
-)
-
-// traceID returns the trace ID in the metadata or the text of a line, or "".
-func (e *entry) traceID() string {
-	for _, key := range traceKeys {
-		id := e.Metadata.Get(key)
-		if id == "" {
-			_, rest, _ := strings.Cut(e.Line[:min(len(e.Line), 2*maxText)], key)
-			rest = strings.TrimLeft(rest, `=:" `)
-			id = rest[:nameLength(rest)]
-		}
-		if len(id) >= minTraceID && strings.Trim(id, "0") != "" {
-			return id
-		}
-	}
-	return ""
-}
+var traceSeed = maphash.MakeSeed()
 
 // addTrace records the trace of the last line.
 func (t *table) addTrace(s *service, e *entry) {
-	if id := e.traceID(); id != "" {
+	if id := e.meaning.Trace().Value; id != "" {
 		t.traced = append(t.traced, tracedLine{maphash.String(traceSeed, id), s, int32(len(t.lines) - 1)})
 	}
 }

@@ -13,8 +13,10 @@ import (
 const (
 	// wildcard stands for any text in a pattern, as it does for the filter |>.
 	wildcard = "<_>"
-	// maxCompared is the number of bytes of an error that tell it from others.
-	maxCompared = 500
+	// maxWords and maxCompared, in bytes, bound the part of an error that tells it from others. The words come first,
+	// because their number does not depend on the lengths of IDs.
+	maxWords    = 30
+	maxCompared = 1000
 	// WithoutBody is the stage of LogQL that selects the entries without a body.
 	WithoutBody = "!~ `\\S`"
 )
@@ -57,15 +59,12 @@ func excerptOf(text string, from Field) Excerpt {
 	if text != from.Value || strings.TrimSpace(text) != text {
 		x.Fit |= partial
 	}
-	kept := truncate.Prefix(x.Text, maxCompared)
+	words := strings.SplitN(strings.TrimSuffix(x.Text, gap), " ", maxWords+1)
+	kept := truncate.Prefix(strings.Join(words[:min(len(words), maxWords)], " "), maxCompared)
 	if !strings.Contains(from.Value, kept) {
 		x.Fit |= respaced
 	}
-	if len(kept) < len(x.Text) || len(text) > maxOneLine {
-		// The last word may be cut, at a place that depends on the lengths of the IDs before it.
-		if i := strings.LastIndexByte(kept, ' '); i > 0 {
-			kept = kept[:i]
-		}
+	if len(kept) < len(x.Text) {
 		x.Text = kept + wildcard
 	}
 	return x
@@ -212,8 +211,8 @@ func (e *Entry) stage(x Excerpt) string {
 // type of exception.
 func (e *Entry) SameEvent() string {
 	class := e.Exception.Type
-	return fmt.Sprintf("%s | %s=%q | %s=%q",
-		WithoutBody, EventName, e.Event(), cmp.Or(class.Name, "exception_type"), class.Value)
+	return fmt.Sprintf("| %s=%q | %s=%q %s",
+		EventName, e.Event(), cmp.Or(class.Name, "exception_type"), class.Value, WithoutBody)
 }
 
 // SameError returns the stages of LogQL that select the entries with the same failure, whatever IDs it has, or "". For

@@ -109,33 +109,40 @@ func (t Title) String() string {
 	return strings.Join(nonEmpty(t.Exception, message, t.Root, t.Request), partSeparator)
 }
 
-// Quote returns the line in at most limit bytes, without colours. What the metadata says about the failure and the
-// request follows it, and so does a failure that was cut off. The name of an event stands for a missing body.
+// Additions returns what the metadata adds to the line about the failure and the request.
+func (e *Entry) Additions() []string { return e.missingFrom(e.line, false) }
+
+// missingFrom returns the parts of the failure and the request that a text lacks. Unless the text is a shortened line,
+// it has those of the line, if perhaps with escapes.
+func (e *Entry) missingFrom(text string, shortened bool) (missing []string) {
+	add := func(part, sign string, inMetadata bool) {
+		if (inMetadata || shortened) && !strings.Contains(text, sign) {
+			missing = append(missing, part)
+		}
+	}
+	x := &e.Exception
+	add(x.Head(), x.Head(), x.InMetadata())
+	add(x.Root(), x.root, x.Stack.InMetadata)
+	add(e.ErrorText(), e.ErrorText(), e.Error.InMetadata)
+	if request := e.Request(); request.InMetadata {
+		add(request.String(), request.Path, true)
+	}
+	return missing
+}
+
+// Quote returns the line and its Additions in at most limit bytes, without colours. A failure that is cut off the line
+// is added, too. The name of an event stands for a missing body.
 func (e *Entry) Quote(limit int) string {
 	line := WithoutEscapes(e.line)
 	if !e.HasBody() {
 		line = OneLine(e.Message.Value)
 	}
-	const parts = 4
-	kept := line
-	if len(line) > limit/2 {
-		kept = Shorten(line, limit/2) // This much stays, whatever is added.
+	added := e.Additions()
+	if len(line) > limit {
+		added = e.missingFrom(Shorten(line, limit/2), true) // Half of the room stays for the line.
 	}
-
-	var added []string
-	add := func(text string, inMetadata bool) {
-		if (inMetadata || len(line) > limit) && !strings.Contains(kept, text) {
-			added = append(added, cut(text, limit/2/parts-len(partSeparator)))
-		}
-	}
-	x := &e.Exception
-	add(x.Head(), x.InMetadata())
-	if !strings.Contains(kept, x.root) {
-		add(x.Root(), x.Stack.InMetadata)
-	}
-	add(e.ErrorText(), e.Error.InMetadata)
-	if request := e.Request(); request.InMetadata && !strings.Contains(line, request.Path) {
-		add(request.String(), true)
+	for i := range added {
+		added[i] = cut(added[i], limit/2/len(added)-len(partSeparator))
 	}
 
 	rest := strings.Join(nonEmpty(added...), partSeparator)
