@@ -17,6 +17,7 @@ type patternItem struct {
 	Samples  [][2]int64 `json:"samples"`
 	Bytes    int64      `json:"bytes,omitempty"`
 	Message  string     `json:"message,omitempty"`
+	Filter   string     `json:"filter,omitempty"`
 	Services []string   `json:"services,omitempty"`
 	Previous int64      `json:"previous_lines,omitempty"`
 }
@@ -53,7 +54,7 @@ func (a *API) patterns(w http.ResponseWriter, r *http.Request) error {
 	items := make([]patternItem, len(found.Patterns))
 	for i := range items {
 		p := &found.Patterns[i]
-		items[i] = patternItem{Pattern: cmp.Or(p.Exact, p.Text), Level: p.Level, Bytes: p.Bytes()}
+		items[i] = patternItem{Pattern: cmp.Or(p.Exact, p.Text), Level: p.Level, Bytes: p.Bytes(), Filter: p.Filter}
 		if req.Compare {
 			items[i].Message, items[i].Services, items[i].Previous = p.Message, p.Services, p.Previous
 		}

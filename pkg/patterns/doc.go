@@ -11,7 +11,8 @@
 //   - Service: the work in the background. It feeds and pushes the Aggregates, and keeps the saved patterns.
 //
 // A pattern is text for the filter |>. That filter matches every line that the pattern counted, except for empty lines:
-// white space in the pattern is that of the line, and an omitted part of the line is a wildcard.
+// white space in the pattern is that of the line, and an omitted part of the line is a wildcard. An event without a
+// body has a filter on its metadata instead (events.go).
 //
 // A Miner is not safe for concurrent use; the other types are.
 package patterns

@@ -186,7 +186,13 @@ func (m *mining) read(
 	err = plan.Read(ctx, 0, func(batch []sample.Line) error {
 		slices.SortStableFunc(batch, func(a, b sample.Line) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
 		for _, l := range batch {
-			add(l.Service, Line{Timestamp: l.Timestamp, Text: []byte(l.Line), Level: l.Level, Weight: l.Weight})
+			add(l.Service, Line{
+				Timestamp: l.Timestamp,
+				Text:      []byte(l.Line),
+				Level:     l.Level,
+				Metadata:  l.Metadata,
+				Weight:    l.Weight,
+			})
 		}
 		read += len(batch)
 		return ctx.Err()
@@ -234,10 +240,10 @@ func (m *mining) add(service string, l Line) {
 		one.templates.Config.MaxAliases = sample.MaxLines // Equal lines must get the same template.
 		m.services[strings.Clone(service)] = one
 	}
-	known := one.templates.Len()
+	known := one.size()
 	room := 1 + urgency(l.Level) // Errors get templates after harmless lines have used up theirs.
 	if !one.train(l, known < room*maxTemplates && m.templates < room*maxAllTemplates) {
 		m.full = true
 	}
-	m.templates += one.templates.Len() - known
+	m.templates += one.size() - known
 }

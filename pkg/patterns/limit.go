@@ -32,7 +32,7 @@ func limit(patterns []Pattern, n int) (_ []Pattern, cut bool) {
 		slices.SortStableFunc(known[n/2:], func(a, b Pattern) int { return urgency(b.Level) - urgency(a.Level) })
 		for _, p := range known[n:] {
 			p.Text, p.Message = miner.Wildcard, miner.Wildcard
-			p.Exact, p.Path = "", ""
+			p.Exact, p.Path, p.Filter = "", "", ""
 			rest = append(rest, p)
 		}
 		known = known[:n]

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/patterns/miner"
 )
 
@@ -69,6 +71,7 @@ type Line struct {
 	Timestamp int64
 	Text      []byte
 	Level     string
+	Metadata  labels.Labels
 	// Weight is the number of lines that a sampled line represents; 0 is 1.
 	Weight int64
 }
@@ -80,6 +83,8 @@ type Miner struct {
 	// series has the counts of each template. Those of the template nil have patterns without a template: requests, and
 	// <_> for all other lines.
 	series map[*miner.Template]map[variant]*series
+	// events has the counts of the entries without a body.
+	events map[eventKey]*eventSeries
 }
 
 // variant tells the series of one template apart.
@@ -102,14 +107,20 @@ func NewMiner(cfg Config) *Miner {
 	mining := miner.DefaultConfig()
 	mining.MaxLine, mining.MaxTokens, mining.MessageKeys = cfg.MaxLine, cfg.MaxTokens, cfg.Messages
 	m := &Miner{cfg: cfg, templates: miner.New(mining), series: map[*miner.Template]map[variant]*series{}}
+	m.events = map[eventKey]*eventSeries{}
 	m.templates.Merged = m.move
 	return m
 }
 
 // train counts a line, which it does not retain. It reports false if the line needed a new template, and create is not
-// set. Such a line counts for the pattern <_>, as a blank line does.
+// set. Such a line counts for the pattern <_>, as a blank line does that is no event.
 func (m *Miner) train(l Line, create bool) (ok bool) {
 	line, ok := string(l.Text), true
+	weight := max(1, l.Weight)
+	counted := Sample{T: floor(l.Timestamp, int64(m.cfg.Resolution)), Count: weight, Bytes: weight * int64(len(line))}
+	if strings.TrimSpace(line) == "" && m.trainEvent(l, counted, create) {
+		return true
+	}
 	r, withMessage := findRequest(line, m.templates)
 	var t *miner.Template
 	if withMessage {
@@ -118,9 +129,7 @@ func (m *Miner) train(l Line, create bool) (ok bool) {
 		}
 	}
 	s := m.seriesOf(t, variant{l.Level, r})
-	weight := max(1, l.Weight)
 	s.sampled = s.sampled || weight > 1
-	counted := Sample{T: floor(l.Timestamp, int64(m.cfg.Resolution)), Count: weight, Bytes: weight * int64(len(line))}
 	s.observe(counted)
 	return ok
 }
@@ -193,5 +202,5 @@ func (m *Miner) patterns() (out []Pattern) {
 			out = append(out, s.pattern())
 		}
 	}
-	return out
+	return append(out, m.eventPatterns()...)
 }

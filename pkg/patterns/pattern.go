@@ -11,6 +11,8 @@ type Pattern struct {
 	// Text is the pattern of whole lines, for the filter |>.
 	Text  string
 	Level string
+	// Filter is set for entries without a body. It has the stages that select them, and Text only names them.
+	Filter string
 	// Exact is Text with the numbers and other variables of the message, if all lines agree on them.
 	Exact string
 	// Message is the part of the pattern that tells people what the lines are about. Saved patterns have none.
@@ -50,13 +52,13 @@ func (p *Pattern) sum() (sum Sample) {
 	return sum
 }
 
-// Merge merges the patterns with the same text, level and message, and sorts by the number of lines, highest first.
+// Merge merges the patterns with the same text, level, message and filter, and sorts by lines, highest first.
 func Merge(patterns []Pattern) []Pattern {
-	type id struct{ text, level, message string }
+	type id struct{ text, level, message, filter string }
 	index := map[id]int{}
 	var out []Pattern
 	for _, p := range patterns {
-		k := id{p.Text, p.Level, p.Message}
+		k := id{p.Text, p.Level, p.Message, p.Filter}
 		i, ok := index[k]
 		if !ok {
 			index[k] = len(out)
@@ -81,7 +83,7 @@ func Merge(patterns []Pattern) []Pattern {
 func sortByLines(patterns []Pattern) {
 	slices.SortFunc(patterns, func(a, b Pattern) int {
 		return cmp.Or(cmp.Compare(b.Lines(), a.Lines()), strings.Compare(a.Text, b.Text),
-			strings.Compare(a.Level, b.Level), strings.Compare(a.Message, b.Message))
+			strings.Compare(a.Level, b.Level), strings.Compare(a.Message, b.Message), strings.Compare(a.Filter, b.Filter))
 	})
 }
 

@@ -206,7 +206,7 @@ func (c *call) changeRow(r *logdiff.Row, what string) string {
 		var also []string
 		room := width
 		for _, related := range r.Also {
-			text := quote(related.Value, width/2)
+			text := quote(cmp.Or(related.Title, related.Value), width/2)
 			if related.Service != r.Service {
 				text = quote(related.Service, valueWidth) + " " + text
 			}

@@ -68,10 +68,7 @@ func patternQuery(query *syntax.LogQuery, p *patterns.Pattern, all []patterns.Pa
 	}) {
 		own = query.WithLabel(serviceLabel, p.Services[0])
 	}
-	own.Stages = append(slices.Clone(own.Stages), &syntax.LineFilter{
-		Op:           syntax.LinePattern,
-		Alternatives: []syntax.LineMatch{{Text: p.Text}},
-	})
+	own.Stages = slices.Concat(own.Stages, p.Stages())
 	isTwin := func(o patterns.Pattern) bool { return o.Text == p.Text && o.Level != p.Level }
 	if slices.ContainsFunc(all, isTwin) {
 		level := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, levelLabel, p.Level)}
@@ -90,7 +87,7 @@ func (c *call) patternRow(p *patterns.Pattern, variants []*variant) string {
 		return row + "pattern " + quote(p.Text, width)
 	}
 	e := variants[0].last
-	example := fmt.Sprintf("last at %s: %s", c.out.clock(e.Timestamp, time.TimeOnly), quote(e.Line, width))
+	example := fmt.Sprintf("last at %s: %s", c.out.clock(e.Timestamp, time.TimeOnly), exampleOf(e, width))
 	if len(variants) == 1 {
 		return row + example
 	}

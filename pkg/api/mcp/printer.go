@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier/search"
 )
@@ -149,15 +150,14 @@ func (p *printer) cluesOf(line string) lineClues {
 		return known
 	}
 
-	clues := lineClues{focus: strings.LastIndex(line, causedBy)}
+	clues := lineClues{focus: meaning.CauseIndex(line)}
 	var reader logline.Reader
 	reader.Fields([]byte(line), func(f *logline.Field) bool {
-		switch c := clueOf(f.Name); {
+		switch c := clueOf(string(f.Name)); {
 		case c == traceClue && clues.trace.Name == "":
 			clues.trace = labels.Label{Name: string(f.Name), Value: string(f.Value)}
 		case c == errorClue && clues.focus < 0 && !f.Aside:
-			// A traceback of Python ends with its exception.
-			clues.focus = f.Key + max(0, strings.Index(line[f.Key:], lastThrown(string(f.Value))))
+			clues.focus = f.Key
 		}
 		return true
 	})

@@ -10,10 +10,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/prometheus/prometheus/model/labels"
-)
 
-// causedBy begins an inner exception of a stack trace. The last one is the root cause.
-const causedBy = "Caused by: "
+	"logstore/pkg/format/logline/meaning"
+)
 
 var (
 	quotedText = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|` + "`[^`\n]*`")
@@ -38,7 +37,7 @@ func quoteAround(text string, width, focus int) string {
 	}
 	head, from, to := fitting(text, width*3/5), len(text)-fittingEnd(text, width*2/5), len(text)
 	if focus < head*3/4 {
-		focus = strings.LastIndex(text, causedBy)
+		focus = meaning.CauseIndex(text)
 	}
 	if focus >= head*3/4 && focus < from {
 		from = max(head, focus-fittingEnd(text[:focus], width/10))
@@ -134,15 +133,17 @@ func labelsText(set labels.Labels, width int) string {
 	}
 	var pairs []pair
 	set.Range(func(l labels.Label) {
-		c, most := clueOf([]byte(l.Name)), max(min(width, valueWidth), width/3)
-		if l.Name == serviceLabel {
+		c, most := clueOf(l.Name), max(min(width, valueWidth), width/3)
+		if l.Name == serviceLabel || l.Name == meaning.EventName {
 			c = traceClue
 		} else if c == errorClue {
 			most = width
 		}
 		pairs = append(pairs, pair{l.Name, word(l.Name) + "=" + quote(l.Value, most), c})
 	})
-	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(len(a.text), len(b.text)) })
+	slices.SortStableFunc(pairs, func(a, b pair) int {
+		return cmp.Or(cmp.Compare(lateness(a.name), lateness(b.name)), cmp.Compare(len(a.text), len(b.text)))
+	})
 
 	room := [...]int{noClue: width, errorClue: 2 * width, traceClue: max(width, valueWidth)}
 	var kept []pair
@@ -159,6 +160,14 @@ func labelsText(set labels.Labels, width int) string {
 		texts[i] = p.text
 	}
 	return "{" + strings.Join(texts, " ") + andMore(len(pairs)-len(kept)) + "}"
+}
+
+// lateness puts the attributes of a resource behind those of a record, which say what happened.
+func lateness(name string) int {
+	if name != serviceLabel && meaning.NamesBackground(name) {
+		return 1
+	}
+	return 0
 }
 
 // valuesText returns quoted values, as many as fit into about width bytes.

@@ -3,12 +3,11 @@ package mcp
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
-	"strings"
 
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -90,7 +89,7 @@ func (c *call) variantsOf(
 				at := messages.Locate(e.Line)
 				text = e.Line[at.From:at.To]
 			}
-			set.add(withoutVariables(truncate.Prefix(text, maxVariantText)), variant{text, l.Weight, e})
+			set.add(meaning.WithoutVariables(truncate.Prefix(text, maxVariantText)), variant{text, l.Weight, e})
 		}
 		return nil
 	})
@@ -104,26 +103,6 @@ func (c *call) variantsOf(
 	}
 	slices.SortStableFunc(set.list, func(a, b *variant) int { return cmp.Compare(b.lines, a.lines) })
 	return set.list, nil
-}
-
-var (
-	// codeName matches the word before the code of an error, and errorCode a code that needs no such word.
-	codeName  = regexp.MustCompile(`(?i)^\W*(status|code|errno|error|http|sqlstate|signal|returned)\W*$`)
-	errorCode = regexp.MustCompile(`^\W*([A-Z]+[-_]?|(status|code|errno)=)\d{1,5}\W*$`)
-)
-
-// withoutVariables removes paths and words with digits from an error, because IDs, addresses and durations do not make
-// it another error. Codes stay.
-func withoutVariables(text string) string {
-	const longestCode = 8
-	words := strings.Fields(text)
-	for i, w := range words {
-		if len(text) > longestCode && strings.ContainsAny(w, "/0123456789") && !errorCode.MatchString(w) &&
-			(i == 0 || !codeName.MatchString(words[i-1])) {
-			words[i] = miner.Wildcard
-		}
-	}
-	return strings.Join(words, " ")
 }
 
 // byTemplate unites the variants to which an empty miner gives one template, so that one error with many names does not

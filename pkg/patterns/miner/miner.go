@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/format/logline/meaning"
 )
 
 // Config has the limits of a Miner.
@@ -26,7 +27,7 @@ func DefaultConfig() Config {
 	return Config{
 		MaxLine:     3000,
 		MaxTokens:   128,
-		MessageKeys: []string{"log", "message", "msg", "msg_", "_msg", "content"},
+		MessageKeys: meaning.PatternKeys(),
 		MaxAliases:  8,
 	}
 }

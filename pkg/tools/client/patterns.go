@@ -13,6 +13,8 @@ type Pattern struct {
 	Samples [][2]int64 `json:"samples"`
 	// Bytes is the size of the lines. Loki and earlier releases do not report it.
 	Bytes int64 `json:"bytes,omitempty"`
+	// Filter has the stages that select events without a body, which no pattern matches.
+	Filter string `json:"filter,omitempty"`
 }
 
 // Lines returns the number of the pattern's lines.
