@@ -68,18 +68,21 @@ type Entry struct {
 	Metadata map[string]string
 	// Parsed are the labels that the query added, with Range.Categorize.
 	Parsed map[string]string
+	// Stream has the labels of the stream alone, if Uncategorized has added others to Labels.
+	Stream map[string]string
 }
 
 // Uncategorized returns the entry with its metadata and its parsed labels among its labels.
 func (e *Entry) Uncategorized() Entry {
-	all := e.Labels
+	all, stream := e.Labels, e.Stream
 	if more := len(e.Metadata) + len(e.Parsed); more > 0 {
 		all = make(map[string]string, len(e.Labels)+more)
 		maps.Copy(all, e.Metadata)
 		maps.Copy(all, e.Parsed)
 		maps.Copy(all, e.Labels)
+		stream = e.Labels
 	}
-	return Entry{Timestamp: e.Timestamp, Labels: all, Line: e.Line}
+	return Entry{Timestamp: e.Timestamp, Labels: all, Line: e.Line, Stream: stream}
 }
 
 // UnmarshalJSON reads an array of a time, a line and optional categorized labels.
@@ -159,7 +162,8 @@ func entriesOf(streams []Stream, categorized bool) []Entry {
 			case categorized:
 			case i > 0 && maps.Equal(e.Metadata, s.Values[i-1].Metadata) && maps.Equal(e.Parsed, s.Values[i-1].Parsed):
 				// Most lines have the labels of the line before, and share its map.
-				e = Entry{Timestamp: e.Timestamp, Labels: out[len(out)-1].Labels, Line: e.Line}
+				before := &out[len(out)-1]
+				e = Entry{Timestamp: e.Timestamp, Labels: before.Labels, Line: e.Line, Stream: before.Stream}
 			default:
 				e = e.Uncategorized()
 			}

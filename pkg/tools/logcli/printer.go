@@ -111,6 +111,10 @@ type printer struct {
 	count  int
 	// matches says which entries of the page are matches and not context; nil without context.
 	matches []bool
+	// rows is set if a person reads the result of a search. constant has the attributes that rows leave out, by stream;
+	// it is nil before the first page.
+	rows     bool
+	constant map[string]map[string]string
 }
 
 // page writes entries in their order.
@@ -119,7 +123,9 @@ func (p *printer) page(entries []client.Entry) error {
 		return nil
 	}
 	p.count += len(entries)
-	if p.searched != nil && p.mode != modeRaw && p.mode != modeExport && p.matches == nil {
+	if p.rows {
+		entries = p.asRows(entries)
+	} else if p.searched != nil && p.mode != modeRaw && p.mode != modeExport && p.matches == nil {
 		entries = withFields(entries, p.searched)
 	}
 	switch p.mode {

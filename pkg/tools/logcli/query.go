@@ -137,6 +137,8 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, span clie
 	if err != nil {
 		return err
 	}
+	choseLabels := len(q.include) > 0 || q.includeCommon
+	p.rows = q.asSearch && q.mode == modeDefault && io.OnTerminal() && !choseLabels
 	q.noteZone = p.location
 	r := client.Range{
 		Query: text, Start: span.Start, End: span.End, Limit: q.limit, Direction: client.Backward,

@@ -1,0 +1,152 @@
+package logcli
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/tools/client"
+)
+
+const (
+	// leastConstant is the number of entries of a stream that show an attribute to be the same throughout.
+	leastConstant = 5
+	// maxAttribute is the number of bytes of an attribute that a row shows.
+	maxAttribute = 200
+)
+
+// asRows lays out entries for a person, as the web page does. The labels are only those of the stream, and the level.
+// The line is followed by the error, the request, the duration, the record's own attributes and the exception.
+func (p *printer) asRows(entries []client.Entry) []client.Entry {
+	if p.constant == nil {
+		p.findConstant(entries)
+	}
+	rows := slices.Clone(entries)
+	for i := range rows {
+		if e := &rows[i]; e.Stream != nil {
+			e.Line, e.Labels = p.rowText(e), rowLabels(e)
+		}
+	}
+	return rows
+}
+
+// metadataOf returns the labels of an entry that are not those of its stream.
+func metadataOf(e *client.Entry) map[string]string {
+	metadata := maps.Clone(e.Labels)
+	maps.DeleteFunc(metadata, func(name, _ string) bool { return e.Stream == nil || e.Stream[name] != "" })
+	return metadata
+}
+
+// rowLabels returns the labels before the message. Of the resource of an OpenTelemetry record only the service stays.
+func rowLabels(e *client.Entry) map[string]string {
+	isRecord := false
+	for name := range metadataOf(e) {
+		isRecord = isRecord || name != logline.DetectedLevel && meaning.NamesBackground(name)
+	}
+	out := maps.Clone(e.Stream)
+	maps.DeleteFunc(out, func(name, _ string) bool {
+		return isRecord && name != searchexpr.ServiceName && meaning.NamesBackground(name)
+	})
+	if level := e.Labels[logline.DetectedLevel]; level != "" {
+		out[logline.DetectedLevel] = level
+	}
+	return out
+}
+
+// findConstant finds the attributes that are the same throughout each stream, and prints them once.
+func (p *printer) findConstant(entries []client.Entry) {
+	p.constant = map[string]map[string]string{}
+	byStream := map[string][]*client.Entry{}
+	for i := range entries {
+		key := client.FormatLabels(entries[i].Stream)
+		byStream[key] = append(byStream[key], &entries[i])
+	}
+	for _, key := range slices.Sorted(maps.Keys(byStream)) {
+		stream := byStream[key]
+		if len(stream) < leastConstant {
+			continue
+		}
+		first, same := stream[0], map[string]string{}
+		for _, name := range meaning.Read(first.Line, labels.FromMap(p.shown(metadataOf(first)))).Attributes() {
+			if !slices.ContainsFunc(stream, func(e *client.Entry) bool { return e.Labels[name] != first.Labels[name] }) {
+				same[name] = first.Labels[name]
+			}
+		}
+		p.constant[key] = same
+		if len(same) > 0 && !p.quiet && !p.noLabels {
+			service := searchexpr.ServiceOf(labels.FromMap(first.Stream))
+			p.io.Notef("Common attributes of %s: %s", service, client.FormatLabels(same))
+		}
+	}
+}
+
+func (p *printer) rowText(e *client.Entry) string {
+	metadata := p.shown(metadataOf(e))
+	m := meaning.Read(e.Line, labels.FromMap(metadata))
+	first, below, multiline := strings.Cut(e.Line, "\n")
+	parts := []string{strings.TrimSuffix(first, "\r")}
+	if m.Message.InMetadata {
+		parts = []string{m.Message.Value, parts[0]}
+	}
+	if m.Error.InMetadata {
+		parts = append(parts, m.Error.Name+"="+strconv.Quote(m.ErrorText()))
+	}
+	if request := m.Request(); request.InMetadata {
+		parts = append(parts, request.String())
+	}
+	switch d := m.Duration(); {
+	case d.Name == "" || metadata[d.Name] != d.Value: // The line has it.
+	case d.HasUnit:
+		parts = append(parts, quantity(d.Length.Seconds(), "s"))
+	default:
+		parts = append(parts, attribute(d.Name, d.Value))
+	}
+	if !p.noLabels {
+		parts = append(parts, p.attributes(e, m))
+	}
+
+	lines := []string{strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "  ")}
+	if multiline {
+		lines = append(lines, below)
+	}
+	for _, line := range m.Exception.Lines() {
+		switch {
+		case !m.Exception.InMetadata() || strings.Contains(e.Line, line):
+		case lines[0] == "":
+			lines[0] = line
+		default:
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// attributes returns the record's own attributes, and those of its resource that the search names.
+func (p *printer) attributes(e *client.Entry, m *meaning.Entry) string {
+	constant := p.constant[client.FormatLabels(e.Stream)]
+	names := slices.DeleteFunc(m.Attributes(), func(name string) bool { return constant[name] == e.Labels[name] })
+	for _, searched := range p.searched {
+		name := searched.Label
+		isHidden := e.Labels[name] != "" && meaning.NamesBackground(name) && rowLabels(e)[name] == ""
+		if isHidden && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	for i, name := range names {
+		names[i] = attribute(name, e.Labels[name])
+	}
+	return strings.Join(names, " ")
+}
+
+func attribute(name, value string) string {
+	if value = meaning.Shorten(value, maxAttribute); strings.ContainsAny(value, " \t\r\n") {
+		value = strconv.Quote(value)
+	}
+	return name + "=" + value
+}
