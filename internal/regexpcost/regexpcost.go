@@ -15,6 +15,8 @@ const (
 	runesPerInstruction = 8
 	// expressionBytes is for the literals and tables with which an expression is searched for.
 	expressionBytes = 16 << 10
+	// regexpBytes is the part of them that package regexp takes by itself.
+	regexpBytes = 2 << 10
 	// programBytes is for an instruction, and matchBytes for its thread and its places in the queues of a match.
 	programBytes = 64
 	matchBytes   = 96
@@ -26,6 +28,8 @@ const (
 type Cost struct {
 	// Program is the memory of the compiled expressions.
 	Program int64
+	// Compiled is the part of Program that exists before any line is searched.
+	Compiled int64
 	// Match is the memory of each goroutine that matches them.
 	Match int64
 }
@@ -34,14 +38,16 @@ type Cost struct {
 func Of(re *syntax.Regexp) Cost {
 	n := int64(Instructions(re))
 	return Cost{
-		Program: expressionBytes + n*programBytes,
-		Match:   n * (matchBytes + groupBytes*int64(re.MaxCap())),
+		Program:  expressionBytes + n*programBytes,
+		Compiled: regexpBytes + n*programBytes,
+		Match:    n * (matchBytes + groupBytes*int64(re.MaxCap())),
 	}
 }
 
 // Add adds the cost of other expressions.
 func (c *Cost) Add(other Cost) {
 	c.Program += other.Program
+	c.Compiled += other.Compiled
 	c.Match += other.Match
 }
 

@@ -123,6 +123,7 @@ func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group
 	defer r.storeMu.Unlock()
 	got := r.deps.Store.load(ctx, tenant, true)
 	n := 1
+	var replaced *rules.Group
 	for ns, entries := range got.groups[tenant] {
 		for _, e := range entries {
 			switch {
@@ -130,13 +131,15 @@ func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group
 				n++
 			case e.file != "":
 				return inFile(&e)
+			default:
+				replaced = &e.group
 			}
 		}
 	}
 	if err := r.checkLimits(tenant, n, len(g.Rules)); err != nil {
 		return err
 	}
-	if err := r.memory.admit(&g); err != nil {
+	if err := r.memory.admit(tenant, &g, replaced); err != nil {
 		return err
 	}
 	if err := r.deps.Store.objects.set(ctx, tenant, namespace, &g); err != nil {

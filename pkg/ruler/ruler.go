@@ -60,7 +60,7 @@ func New(cfg Config, deps Deps) (*Ruler, error) {
 		cfg: cfg, deps: deps, log: deps.Logger, metrics: newMetrics(deps.Registerer, !cfg.DisableGroupLabel),
 		slots: make(chan struct{}, cfg.Concurrency), wake: make(chan string, 1),
 		runners: map[key]*runner{}, stopped: map[key]stoppedGroup{}, now: time.Now,
-		memory: groupsMemory{limit: membudget.ForClients(maxGroupsMemory)},
+		memory: groupsMemory{quota: membudget.NewQuota(), held: map[string]int64{}},
 	}, nil
 }
 

@@ -37,7 +37,12 @@ func RegexpCost(expr Expr) regexpcost.Cost {
 // bytesPerQueryByte is for the syntax tree and the stages of a query.
 const bytesPerQueryByte = 32
 
-// QueryBytes estimates the memory of a query that is kept parsed while it does not run. regexps is the cost of its
+// ParsedBytes estimates the memory of a query's syntax tree, in which only the label matchers are compiled.
+func ParsedBytes(query string) int64 {
+	return int64(len(query))*bytesPerQueryByte + matcherCost(query).Compiled
+}
+
+// QueryBytes estimates the memory of a query whose pipeline is kept while it does not run. regexps is the cost of its
 // regular expressions, from RegexpCost or from the Budget that has parsed it.
 func QueryBytes(query string, regexps regexpcost.Cost) int64 {
 	return int64(len(query))*bytesPerQueryByte + regexps.Program
@@ -45,7 +50,9 @@ func QueryBytes(query string, regexps regexpcost.Cost) int64 {
 
 // MatcherBytes returns the memory of the label matchers in a request's texts, which the parser compiles. It compiles
 // nothing, so that the request can take this memory first. The texts may be invalid.
-func MatcherBytes(texts ...string) int64 {
+func MatcherBytes(texts ...string) int64 { return matcherCost(texts...).Bytes(1) }
+
+func matcherCost(texts ...string) regexpcost.Cost {
 	var b Budget
 	for _, text := range texts {
 		if len(text) > MaxQueryLength || !strings.Contains(text, "~") {
@@ -61,7 +68,7 @@ func MatcherBytes(texts ...string) int64 {
 			}
 		}
 	}
-	return b.cost.Bytes(1)
+	return b.cost
 }
 
 // count counts an expression, and ignores its error.
