@@ -93,6 +93,9 @@ func (a *API) runQuery(w http.ResponseWriter, r *http.Request, p engine.Request)
 	if err != nil {
 		return err
 	}
+	if err := refuseEmpty(r, &res); err != nil {
+		return err
+	}
 	if !explain {
 		return writeResult(w, res, flags, categorize, nil)
 	}
