@@ -132,7 +132,10 @@ func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group
 			case e.file != "":
 				return inFile(&e)
 			default:
-				replaced = &e.group
+				// The list has only names. A group that cannot be read is charged as a new one.
+				if stored, err := r.deps.Store.objects.get(ctx, tenant, namespace, g.Name); err == nil {
+					replaced = &stored
+				}
 			}
 		}
 	}
