@@ -34,6 +34,8 @@ func UnitOfName(name []byte) (unit time.Duration) {
 	switch string(name) {
 	case "rt", "request_time", "upstream_response_time", "upstream_connect_time", "upstream_header_time":
 		return time.Second // These are variables of nginx.
+	case "http_server_request_duration", "http_client_request_duration", "db_client_operation_duration":
+		return time.Second // These are semantic conventions of OpenTelemetry.
 	}
 
 	for word := range NameWords(name) {

@@ -40,8 +40,8 @@ func hasEnding(name []byte, endings ...string) bool {
 	return false
 }
 
-// RequestFields finds a request among named values: the fields of a line, or the structured metadata of an entry. The
-// first value of each part counts.
+// RequestFields finds a request among named values: the fields of a line, or the structured metadata of an entry. Of
+// the values with the best name for a part (request_names.go), the first counts.
 type RequestFields struct {
 	// Last is the last part that is read. Method, path and status always are.
 	Last Part
@@ -49,19 +49,21 @@ type RequestFields struct {
 	Pathless bool
 
 	found Request
-	// final is set if no later field can have a better status.
-	final bool
+	// ranks has the rank of the name from which each part was taken.
+	ranks [Parts]nameRank
 }
 
 // Add looks at one field, and returns the part that it holds. The request retains the value.
 func (r *RequestFields) Add(name, value []byte) Part {
 	a := &r.found
-	if status := statusOf(value); status != 0 && !r.final && Status.NamedBy(name) {
-		r.final = isOwnStatus(name)
-		if a.Status == 0 || r.final {
+	if status := statusOf(value); status != 0 && Status.NamedBy(name) {
+		if r.take(Status, name) {
 			a.Status = status
+			return Status
 		}
-		return Status
+		if r.ranks[Status] == doubtfulName {
+			return Status
+		}
 	}
 
 	if isUpper(at(value, 0)) {
@@ -69,20 +71,31 @@ func (r *RequestFields) Add(name, value []byte) Part {
 		rest := value[len(method):]
 		switch {
 		case !IsMethod(method):
-		case len(rest) == 0 && a.Method == nil && Method.NamedBy(name):
+		case len(rest) == 0 && Method.NamedBy(name) && r.take(Method, name):
 			a.Method = method
 			return Method
 		case a.Path == nil && at(rest, 0) == ' ' && isTarget(rest[1:]): // the request line, under any name
 			a.Method = method
 			a.Path = withoutQuery(rest[1:])
+			r.ranks[Method], r.ranks[Path] = guessedName, guessedName
 			return Path
 		}
 	}
-	if a.Path == nil && isTarget(value) && Path.NamedBy(name) {
+	if isTarget(value) && Path.NamedBy(name) && r.take(Path, name) {
 		a.Path = withoutQuery(value)
 		return Path
 	}
 	return r.addDetail(name, value)
+}
+
+// take reports whether a name is the best so far for a part, and if so remembers its rank.
+func (r *RequestFields) take(p Part, name []byte) bool {
+	rank := rankOf(p, name, r.Pathless)
+	if rank <= r.ranks[p] {
+		return false
+	}
+	r.ranks[p] = rank
+	return true
 }
 
 // isOwnStatus reports whether a name surely means the status of the response, and not that of an upstream server or the
@@ -94,14 +107,20 @@ func isOwnStatus(name []byte) bool {
 
 func (r *RequestFields) addDetail(name, value []byte) Part {
 	a := &r.found
-	if r.Last >= Duration && !a.HasDuration && isDigit(at(value, 0)) && IsLatencyName(name) {
-		a.Duration, a.HasDuration = durationOf(name, value)
-		return Duration
+	if r.Last >= Duration && (!a.HasDuration || r.Pathless) && isDigit(at(value, 0)) && IsLatencyName(name) {
+		d, hasUnit := durationOf(name, value)
+		if hasUnit && r.take(Duration, name) {
+			a.Duration, a.HasDuration = d, true
+			return Duration
+		}
+		if !a.HasDuration {
+			return Duration
+		}
 	}
 
 	for p := Client; p <= r.Last && p < Parts; p++ {
-		if text := a.text(p); *text == nil && p.NamedBy(name) {
-			*text = value
+		if p.NamedBy(name) && r.take(p, name) {
+			*a.text(p) = value
 			return p
 		}
 	}
@@ -120,8 +139,12 @@ func durationOf(name, value []byte) (time.Duration, bool) {
 
 // settled reports whether further fields would change nothing.
 func (r *RequestFields) settled() bool {
-	return r.Last <= Path && r.final && r.found.Method != nil && r.found.Path != nil
+	pathIsKnown := r.ranks[Path] == exactName || (r.Last < Path && r.found.Path != nil)
+	return r.Last <= Path && r.ranks[Status] > doubtfulName && r.found.Method != nil && pathIsKnown
 }
+
+// Partial returns the parts that were found, even if they make no request.
+func (r *RequestFields) Partial() Request { return r.found }
 
 // Request returns the request, and reports whether the fields have one.
 func (r *RequestFields) Request() (Request, bool) {

@@ -1,0 +1,59 @@
+package logline
+
+import (
+	"bytes"
+	"cmp"
+)
+
+// StoredLevel is what the value of detected_level says about the level of an entry. A shipper may copy a line's level
+// into the label level as it is written, such as 50, E, or a word with its colour, and detected_level then keeps that
+// text, as in Loki.
+type StoredLevel struct {
+	// Named is the level that the value most likely means. With NoLevel the value says nothing, and the line decides.
+	Named Level
+	// Other is a second meaning, which holds if the line has that level. It equals Named if there is none.
+	Other Level
+}
+
+// ReadStoredLevel reads a value of detected_level.
+func ReadStoredLevel(value []byte) StoredLevel {
+	level := LevelOfName(value)
+	if level != NoLevel {
+		return StoredLevel{level, level}
+	}
+
+	value, _, _ = bytes.Cut(value[skipBlanks(value, 0):], []byte{escape})
+	value = bytes.Trim(value, " []:")
+	switch {
+	case len(value) == 1 && isLetter(value[0]):
+		level = LevelOfLetter(value[0] &^ 0x20)
+	case string(value) == "60":
+		level = Fatal
+	case len(value) == 2 && '1' <= value[0] && value[0] <= '5' && value[1] == '0':
+		// For pino and bunyan 30 is info, and for Python a warning.
+		level = Trace + Level(value[0]-'1')
+		return StoredLevel{Named: level, Other: level + 1}
+	case isNumber(value):
+		// Syslog, zap, slog and Monolog each count in their own way.
+	default:
+		level = cmp.Or(LevelOfName(value), Unknown) // A word such as "audit" was set on purpose.
+	}
+	return StoredLevel{level, level}
+}
+
+// NeedsLine reports whether the level depends on the line.
+func (s StoredLevel) NeedsLine() bool { return s.Named == NoLevel || s.Named != s.Other }
+
+// Of returns the level of an entry with this stored level. It is never NoLevel.
+func (s StoredLevel) Of(line []byte) Level {
+	if !s.NeedsLine() {
+		return s.Named
+	}
+	switch ofLine := DefaultDetector.OfLine(line); {
+	case s.Named == NoLevel:
+		return ofLine
+	case ofLine.Class() == s.Other:
+		return s.Other
+	}
+	return s.Named
+}
