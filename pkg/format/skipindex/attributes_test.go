@@ -128,7 +128,7 @@ func TestAttributesGolden(t *testing.T) {
 	opts.ColumnBytes = 56 // only the names
 	o := testObject()
 	o.Metas, o.Blocks = o.Metas[:1], []Block{Build(s.input(), opts)}
-	golden(t, "testdata/attributes-version6.hex", o.Append(nil))
+	golden(t, "testdata/attributes-no-arrays.hex", o.Append(nil))
 
 	o, _, err := Open(readHex(t, "testdata/attributes-version5.hex"), o.Ref)
 	require.NoError(t, err)

@@ -327,6 +327,9 @@ func (d Predicate) mayBeIn(f *filter, b *Block) bool {
 
 // mayBeIn reports whether the probe may be in the filter of a block. The block is nil for the filter of a chunk.
 func (n *Probe) mayBeIn(f *filter, b *Block) bool {
+	if n.metadata != nil && n.metadata.array != nil {
+		return n.metadata.arrayMayBeIn(f, b)
+	}
 	if n.metadata != nil {
 		return b == nil || n.metadata.mayBeIn(f, b)
 	}

@@ -56,6 +56,7 @@ func (g *GroupBuilder) Add(in Input, columnBytes, fieldBytes int) {
 	b := g.builder.withoutFilter(in, columnBytes, g.group.columns)
 	if in.Metadata != nil {
 		g.builder.addPairKeys()
+		g.builder.addArrayKeys()
 	}
 	g.group.columns = b.columns
 	g.group.members = append(g.group.members, groupMember{
@@ -84,8 +85,10 @@ func (g *GroupBuilder) Finish(bitsPerKey float64, filterBytes int) Group {
 	all := g.all
 	g.all.Buf = nil
 	flags := flagsOf(&all)
+	f := g.builder.filterOf(&all, flags, g.lineBytes, bitsPerKey, filterBytes)
+	f.marksArrays = true
 	return Group{
-		filter:   g.builder.filterOf(&all, flags, g.lineBytes, bitsPerKey, filterBytes),
+		filter:   f,
 		fields:   g.fields.finish(),
 		verbatim: flags&flagVerbatim != 0,
 		members:  slices.Clone(g.group.members),

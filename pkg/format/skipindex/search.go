@@ -56,6 +56,8 @@ type metadataTest struct {
 	texts Predicate
 	// unsalted has the same texts with the keys of lines.
 	unsalted Predicate
+	// array is set by Arrays.
+	array *arrayTest
 	// block is set by ByColumns, and takes the place of the other fields.
 	block func(*Block) bool
 }
