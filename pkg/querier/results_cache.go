@@ -94,7 +94,7 @@ type resultsCache struct {
 
 // meaning changes whenever a release answers queries differently from the one before: a cache may outlive the process,
 // and its results would be wrong. So would the parts that members of that release run (partKey).
-const meaning = "7"
+const meaning = "8"
 
 // openResultsCache prepares the use of the cache for a query over data in span. It returns nil if results cannot be
 // kept: there is no cache, a member did not return its write counters, or the query reads the clock.

@@ -187,7 +187,7 @@ func (c *Columnar) Folds(i int, metadata []column.Column) bool {
 	if spec.answer != nil {
 		t := spec.answer.foldedTerm()
 		return t != nil && !slices.ContainsFunc(metadata, func(m column.Column) bool {
-			return m.Name == t.Label || m.Name == t.Key
+			return mayHold(m.Name, &t.Name)
 		})
 	}
 	return spec.folded && !slices.ContainsFunc(metadata, func(m column.Column) bool { return m.Name == spec.field })

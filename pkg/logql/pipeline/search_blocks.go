@@ -137,7 +137,11 @@ func (t *term) inMetadata() skipindex.Predicate {
 	if t.aboutLevel() || t.part != logline.NoPart {
 		return skipindex.Predicate{{}}
 	}
-	return skipindex.Predicate{skipindex.MetadataName(t.Label), skipindex.MetadataName(t.Key)}
+	var probes skipindex.Predicate
+	for _, name := range t.metadataNames() {
+		probes = append(probes, skipindex.MetadataName(name))
+	}
+	return probes
 }
 
 func valueAt(c *column.Column, entry int) ColumnValue {

@@ -57,8 +57,10 @@ func (t *term) findClue() *clue {
 	}
 
 	c := &clue{ofLevel: isLevelLabel(t.Label)}
+	var alternatives guard
 	for i := range t.tests {
 		for _, a := range t.alternatives(&t.tests[i]) {
+			alternatives = append(alternatives, a)
 			runs := append(a.runs(own), key...)
 			if len(runs) == 0 {
 				return nil
@@ -73,11 +75,13 @@ func (t *term) findClue() *clue {
 		}
 	}
 
+	c.probes = append(c.probes, t.arrayProbes(alternatives)...)
+
 	holdsPart := func(name string) bool { return !own && describesRequest(name, t.part) }
 	if !own {
 		c.probes = append(c.probes, skipindex.Metadata(holdsPart, nil))
 	}
-	return c.withFilter(func(name string) bool { return name == t.Label || name == t.Key || holdsPart(name) })
+	return c.withFilter(func(name string) bool { return mayHold(name, &t.Name) || holdsPart(name) })
 }
 
 // lineProbes returns the alternative probes for a line with all runs. unbounded has the same runs, without a claim

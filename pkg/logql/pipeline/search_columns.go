@@ -156,7 +156,7 @@ func (p *Pipeline) searchReadsMetadata(metadata string) bool {
 		part := logline.PartNamed(name.Key)
 		level := name.Kind == searchexpr.Level || name.Kind == searchexpr.Severity
 		hasLevels := metadata == logline.DetectedLevel || isLineLevels(metadata)
-		return metadata == name.Label || metadata == name.Key || level && hasLevels ||
+		return mayHold(metadata, &name) || level && hasLevels ||
 			(level || part != logline.NoPart) && describesRequest(metadata, part)
 	})
 }

@@ -101,11 +101,8 @@ func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bo
 	if hiddenByLabel(name) {
 		value = e.s.stream.Get(name.Label)
 	}
-	if value == "" {
-		value = metadataValue(e.s.meta, name.Label)
-	}
-	if value == "" && name.Key != name.Label && e.s.stream.Has(name.Key) {
-		value = metadataValue(e.s.meta, name.Key)
+	if value == "" && e.metadataValues(name, yield) {
+		return yes
 	}
 
 	if value == "" {
@@ -225,12 +222,28 @@ func (e *entryReader) writtenLevel() (name string, known bool) {
 // written with, and is an error besides.
 func (e *entryReader) hasLevel(t *term) truth {
 	name, known := e.writtenLevel()
-	level := levelNamed(name)
 	switch {
 	case !known:
 		return maybe
-	case level == logline.NoLevel && t.accepts(e.s.cpu, fieldValue{text: name}):
+	case levelNamed(name) == logline.NoLevel && t.accepts(e.s.cpu, fieldValue{text: name}):
 		return yes
+	}
+
+	stored := logline.ReadStoredLevel(raw(name))
+	if e.columns == nil || !stored.NeedsLine() {
+		return e.passesAs(t, stored.Of(e.line))
+	}
+	// The line need not be read if both meanings of a number give the same answer.
+	verdict := e.passesAs(t, stored.Named)
+	if stored.Named == logline.NoLevel || verdict != e.passesAs(t, stored.Other) {
+		return maybe
+	}
+	return verdict
+}
+
+// passesAs is hasLevel for an entry that is written with a level.
+func (e *entryReader) passesAs(t *term, level logline.Level) truth {
+	switch {
 	case level.Class() != logline.Unknown && t.levels[level]:
 		return yes
 	case level.IsError() || !t.readsStatus():
@@ -287,10 +300,14 @@ func (e *entryReader) firstValue(name *searchexpr.Name, part logline.Part) (valu
 	}
 
 	written, known := e.writtenLevel()
-	level := levelNamed(written).Class()
+	stored := logline.ReadStoredLevel(raw(written))
+	if !known || (e.columns != nil && stored.NeedsLine()) {
+		return "", false
+	}
+	level := stored.Of(e.line).Class()
 	failed := e.failed()
 	if failed == yes && !level.IsError() {
 		level = logline.Error
 	}
-	return level.String(), known && failed != maybe
+	return level.String(), failed != maybe
 }

@@ -189,6 +189,6 @@ func (c *Columnar) RulesOut(stream labels.Labels, b *skipindex.Block) bool {
 		column, ok := storedAnswer(b, question{valueOfKey, t.Key})
 		_, exempt, _ := mainParser(b)
 		return ok && column == nil && exempt == nil &&
-			!b.MayHaveMetadata(func(name string) bool { return name == t.Label || name == t.Key }, nil)
+			!b.MayHaveMetadata(func(name string) bool { return mayHold(name, &t.Name) }, nil)
 	})
 }

@@ -110,6 +110,9 @@ func (r Random) Entries(n int, begin int64, span time.Duration) []Entry {
 				m[name] = r.value(name)
 			}
 		}
+		if r.searches && m["level"] != "" && i%2 == 1 {
+			m["level"] = copiedLevels[m["level"]]
+		}
 		streams[i] = labels.FromMap(m)
 	}
 	out := make([]Entry, n)
@@ -121,6 +124,9 @@ func (r Random) Entries(n int, begin int64, span time.Duration) []Entry {
 			if v := r.value(name); r.IntN(5) == 0 && v != "" && !plain {
 				out[i].Metadata = append(out[i].Metadata, model.Pair{Name: name, Value: v})
 			}
+		}
+		if r.searches && i%3 == 0 {
+			out[i].Metadata = asArrays(out[i].Metadata)
 		}
 	}
 	return out

@@ -1,6 +1,12 @@
 package refeval
 
-import "logstore/pkg/logql/searchexpr"
+import (
+	"fmt"
+	"slices"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/model"
+)
 
 // WithSearches returns a Random that puts a search behind half of its selectors.
 func (r Random) WithSearches() Random {
@@ -35,4 +41,21 @@ func (r Random) searchTerm() string {
 		}
 	}
 	return "trace:t1"
+}
+
+// copiedLevels has, for each usual value of the label level, one that a shipper has copied from a line.
+var copiedLevels = map[string]string{"error": "50", "warn": "40", "info": "30", "WARN": "4", "err": "E"}
+
+// asArrays turns sorted metadata into arrays. The user also becomes a value of the name a_b.
+func asArrays(metadata []model.Pair) []model.Pair {
+	var parents []model.Pair
+	for i, p := range metadata {
+		if p.Name == "user" {
+			parents = append(parents, model.Pair{Name: "a", Value: fmt.Sprintf(`[{"c":1},{"b":%q}]`, p.Value)})
+		}
+		if p.Name != "level" {
+			metadata[i].Value = fmt.Sprintf(`[7,%q]`, p.Value)
+		}
+	}
+	return slices.Concat(parents, metadata)
 }

@@ -2,8 +2,11 @@ package refeval
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
@@ -78,12 +81,23 @@ func nonEmpty(text string) []found {
 
 // valuesOf returns the values in the first place that has a name: the stream, the metadata, the line, the request.
 func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
-	stored := cmp.Or(l.entry.Stream.Get(name.Label), l.metadata(name.Label))
+	if label := l.entry.Stream.Get(name.Label); label != "" {
+		return nonEmpty(label)
+	}
+	stored := l.metadata(name.Label)
 	if stored == "" && l.entry.Stream.Has(name.Key) {
 		stored = l.metadata(name.Key)
 	}
 	if stored != "" {
-		return nonEmpty(stored)
+		return append(nonEmpty(stored), inArray(name.Key, stored, name.Key)...)
+	}
+	for _, pair := range l.entry.Metadata {
+		if pair.Name != name.Key {
+			values = append(values, inArray(pair.Name, pair.Value, name.Key)...)
+		}
+	}
+	if values != nil {
+		return values
 	}
 
 	inText := logline.FormatOf([]byte(l.Text)) == logline.Text
@@ -95,6 +109,18 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 		request := l.requestInMetadata(part)
 		return nonEmpty(string(request.AppendValue(nil, part)))
 	}
+	return values
+}
+
+// inArray returns the values that a line would have under a key if an array in metadata were its field.
+func inArray(name, array, key string) (values []found) {
+	if !strings.HasPrefix(array, "[") || !json.Valid([]byte(array)) {
+		return nil
+	}
+	new(logline.Reader).Values(fmt.Appendf(nil, "{%q:%s}", name, array), key, func(f *logline.Field) bool {
+		values = append(values, found{text: string(f.Value), object: f.Object})
+		return true
+	})
 	return values
 }
 
@@ -121,6 +147,7 @@ func (l *Line) levels() []found {
 	d, e := logline.DefaultDetector, l.entry
 	level := cmp.Or(e.Stream.Get(logline.DetectedLevel), l.metadata(logline.DetectedLevel),
 		d.OfStream(e.Stream), d.OfMetadata(e.Metadata), d.OfLine([]byte(l.Text)).String())
+	level = logline.ReadStoredLevel([]byte(level)).Of([]byte(l.Text)).String()
 
 	inLine, _ := new(logline.Reader).Request([]byte(l.Text), logline.Status)
 	failed := cmp.Or(inLine.Status, l.requestInMetadata(logline.Status).Status)/100 == 5
