@@ -23,7 +23,7 @@ const (
 )
 
 func init() {
-	for _, call := range []string{selectName, selectBlocks, selectMatches} {
+	for _, call := range []string{selectName, selectBlocks, selectMatches, selectReplica} {
 		rpc.RegisterOperation(call, rpc.Operation{Name: selectName})
 	}
 	rpc.RegisterOperation(openName, rpc.Operation{Name: openName})
