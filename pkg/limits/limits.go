@@ -73,6 +73,7 @@ type Limits struct {
 	BlockedQueries             []BlockedQuery `loki:"blocked_queries" tenants:"each"`
 	RequiredLabels             []string       `loki:"required_labels,list" tenants:"each"`
 	MinimumLabelsNumber        int            `loki:"minimum_labels_number" tenants:"each"`
+	IgnoreEmptyRegexpFilters   bool           `loki:"ignore_empty_regexp_filters" tenants:"all"`
 
 	// Query: splitting and the results caches.
 	SplitQueriesByInterval               time.Duration `loki:"split_queries_by_interval" default:"1h" tenants:"first"`

@@ -13,6 +13,7 @@ import (
 const (
 	differencesPage = "docs/loki-differences.md"
 	levelLabel      = "detected_level"
+	emptyRegexp     = "empty-regexp"
 )
 
 // inquiry is the search for the causes of a difference.
@@ -36,6 +37,7 @@ var knownDifferences = []struct {
 	anchor string
 	remove remover
 }{
+	{emptyRegexp, ignoreEmptyFilters},
 	{"label-regexp", rewrite(anchorLabelFilters)},
 	{"line-regexp", rewrite(spellOutLineFilters)},
 	{"average", rewrite(requireUnwrappedLabel)},
@@ -65,6 +67,9 @@ func (j *judge) explain(ctx context.Context, q query, loki, logstore answer, r *
 		}
 		in.loki, in.logstore = a, b
 		r.Known = append(r.Known, differencesPage+"#"+known.anchor)
+		if known.anchor == emptyRegexp {
+			r.addNote(`set limits_config.ignore_empty_regexp_filters to let a filter =~"" keep every line, as in Loki`)
+		}
 		if firstDifference(a, b) == nil {
 			r.Verdict = Known
 			return
@@ -112,6 +117,16 @@ func rewrite(change func(part syntax.Expr)) remover {
 		}
 		return in.ask(ctx, in.judge.loki, in.forLoki), in.logstore
 	}
+}
+
+// ignoreEmptyFilters asks logstore what it would answer with ignore_empty_regexp_filters.
+func ignoreEmptyFilters(ctx context.Context, in *inquiry) (loki, logstore answer) {
+	expr, err := syntax.IgnoreEmptyFilters(in.forLoki)
+	if err != nil || expr == in.forLoki {
+		return in.loki, in.logstore
+	}
+	in.forLoki, in.forLogstore = expr, expr.String()
+	return in.loki, in.ask(ctx, in.judge.logstore, expr)
 }
 
 // mergeLevels asks both stores a metric query again, without the levels that split its series.

@@ -45,6 +45,17 @@ func TestEmptyAlternatives(t *testing.T) {
 	f("label-regexp", `{a="1"} | env=~"x|"`, `{a="1"} | env=~"^(?s:x|)$|\\b\\B"`)
 }
 
+func TestEmptyTextBox(t *testing.T) {
+	const text = `{a="1"} | env=~""`
+	all := lines("env=x 1 x")
+	_, results := compareAll(t, panelOf(text), recorded{"": all}, recorded{text: lines(), "": all})
+	requireKnown(t, "empty-regexp", results[0])
+	require.Contains(t, results[0].Note, "ignore_empty_regexp_filters")
+
+	_, results = compareAll(t, panelOf(text), recorded{"": all}, recorded{"": lines()})
+	requireKnown(t, "", results[0])
+}
+
 func TestLevelDuplicates(t *testing.T) {
 	const (
 		logs  = `{a="1"}`
