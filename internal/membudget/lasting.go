@@ -31,7 +31,7 @@ func TakeLasting(ctx context.Context, n int64, waiting func(int)) (done func(), 
 		}
 	}
 	done = func() { b.lasting.Release(weight) }
-	if err := InTurn(ctx, waiting, func(ctx context.Context) error { return Of(ctx).Take(n) }); err != nil {
+	if err := takeInTurn(ctx, n, waiting); err != nil {
 		done()
 		return nil, err
 	}

@@ -53,6 +53,16 @@ func InTurn(ctx context.Context, waiting func(int), fn func(context.Context) err
 	}
 }
 
+// TakeInTurn takes n bytes for the context's request between its queries, and waits for room if need be.
+func TakeInTurn(ctx context.Context, n int64) error { return takeInTurn(ctx, n, func(int) {}) }
+
+func takeInTurn(ctx context.Context, n int64, waiting func(int)) error {
+	if err := Of(ctx).Take(n); !errors.Is(err, ErrFull) {
+		return err
+	}
+	return InTurn(ctx, waiting, func(ctx context.Context) error { return Of(ctx).Take(n) })
+}
+
 // Repeatable reports whether the context belongs to an attempt of InTurn, which deals with ErrFull.
 func Repeatable(ctx context.Context) bool {
 	a := Of(ctx)

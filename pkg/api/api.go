@@ -92,6 +92,7 @@ type Querier interface {
 	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
 	OldestVisible(ctx context.Context) (int64, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
+	TakeMatchers(ctx context.Context, bytes int64) (done func(), err error)
 	LabelNames(ctx context.Context, r querier.LabelRequest) ([]string, error)
 	LabelValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
 	LabelOrMetadataValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)

@@ -246,9 +246,6 @@ func (a *API) withForm(h handlerFunc) handlerFunc {
 			}
 			return badRequest("%v", err)
 		}
-		if err := takeMatchers(r); err != nil {
-			return err
-		}
 		if err := checkList(encodingFlagsHeader, r.Header.Values(encodingFlagsHeader)...); err != nil {
 			return err
 		}
@@ -258,7 +255,7 @@ func (a *API) withForm(h handlerFunc) handlerFunc {
 		if tags := tagsOf(r); tags != "" {
 			r = r.WithContext(querier.WithTags(querier.WithSource(r.Context(), sourceOf(tags)), tags))
 		}
-		return h(w, r)
+		return a.serveWithMatchers(w, r, h)
 	}
 }
 

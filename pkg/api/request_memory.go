@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 
 	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
@@ -42,15 +43,29 @@ func (a *API) limitForm(w http.ResponseWriter, r *http.Request) {
 	r.Body = &countedForm{ReadCloser: body, memory: membudget.Of(r.Context()), free: freeFormBytes}
 }
 
-// takeMatchers takes the memory of the regular expressions that the parser will compile for a request's form.
-func takeMatchers(r *http.Request) error {
+// serveWithMatchers calls h when there is memory for the regular expressions that the parser will compile for the
+// request's form.
+func (a *API) serveWithMatchers(w http.ResponseWriter, r *http.Request, h handlerFunc) error {
 	var texts []string
 	for _, name := range []string{"query", "match", "match[]", "scope"} {
 		texts = append(texts, r.Form[name]...)
 	}
-	err := membudget.Of(r.Context()).Take(syntax.MatcherBytes(texts...))
-	if errors.Is(err, membudget.ErrTooLarge) {
-		return badRequest("%s: %s", engine.ErrMaxMemory, syntax.HintLargeRegexps)
+	bytes := syntax.MatcherBytes(texts...)
+	if bytes == 0 {
+		return h(w, r)
 	}
-	return err
+	return a.withDeadlines(func(w http.ResponseWriter, r *http.Request) error {
+		done, err := a.deps.Querier.TakeMatchers(r.Context(), bytes)
+		switch {
+		case errors.Is(err, membudget.ErrTooLarge):
+			return badRequest("%s: %s", engine.ErrMaxMemory, syntax.HintLargeRegexps)
+		case err != nil:
+			return err
+		case strings.HasSuffix(r.Pattern, "/tail"):
+			done() // Its memory stays counted, but nobody should wait for the end of a tail.
+		default:
+			defer done()
+		}
+		return h(w, r)
+	})(w, r)
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
@@ -14,13 +15,21 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/api"
 	"logstore/pkg/limits"
+	"logstore/pkg/querier"
 )
 
 func TestFormsAndMatchersCountAsMemory(t *testing.T) {
 	overrides, err := limits.New(limits.DefaultLimits())
 	require.NoError(t, err)
 	memory, registry := membudget.New(4<<20, 4<<20), prometheus.NewRegistry()
+	q, err := querier.New(querier.DefaultConfig, querier.Deps{
+		Limits:     overrides,
+		Logger:     slog.New(slog.DiscardHandler),
+		Registerer: registry,
+	})
+	require.NoError(t, err)
 	a := api.New(api.DefaultConfig, api.Deps{
+		Querier:    q,
 		Limits:     overrides,
 		Memory:     memory,
 		Logger:     slog.New(slog.DiscardHandler),
@@ -45,5 +54,12 @@ func TestFormsAndMatchersCountAsMemory(t *testing.T) {
 	defer other.Close()
 	require.NoError(t, other.Take(4<<20))
 	f(http.StatusOK, "[ab]{999}", 100_000)
-	f(http.StatusServiceUnavailable, strings.Repeat("[ab]{999}", 10), 0)
+	go func() {
+		for memory.Waiting() == 0 && t.Context().Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		other.Close()
+	}()
+	f(http.StatusOK, strings.Repeat("[ab]{999}", 10), 0)
+	require.Zero(t, memory.Used(), "the request has waited for the other one")
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql"
@@ -47,7 +48,7 @@ func (q *Querier) PreviewDelete(ctx context.Context, draft deletes.Request, aske
 
 	var out DraftedLines
 	fetches := &logql.FetchStats{}
-	err := within(logql.WithFetchStats(ctx, fetches), q.strictest(ids), func(ctx context.Context) error {
+	find := func(ctx context.Context) error {
 		ctx, release, err := q.admit(ctx, draft.Tenant, model.Interval{Start: draft.First, End: draft.Last})
 		if err != nil {
 			return err
@@ -55,6 +56,12 @@ func (q *Querier) PreviewDelete(ctx context.Context, draft deletes.Request, aske
 		defer release()
 		out, err = q.findDrafted(ctx, draft, asked)
 		return err
+	}
+	err := within(ctx, q.strictest(ids), func(ctx context.Context) error {
+		return explainWait(ctx, membudget.InTurn(ctx, q.countWait, func(ctx context.Context) error {
+			fetches = &logql.FetchStats{}
+			return find(logql.WithFetchStats(ctx, fetches))
+		}))
 	})
 	out.Warnings = append(completeness.Of(fetches).Warnings, out.Warnings...)
 	return out, cmp.Or(err, completeness.Refusal(ctx, out.Warnings...))

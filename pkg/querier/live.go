@@ -13,7 +13,7 @@ import (
 // those that Query returns.
 type LiveQuery struct {
 	Tenants []string
-	// Expr keeps the lines of several tenants apart.
+	// Expr is rewritten as that of any other query.
 	Expr   syntax.Expr
 	Levels pipeline.Levels
 	// Limits are the strictest limits of the tenants.
@@ -27,16 +27,15 @@ func (q *Querier) PrepareLive(ctx context.Context, expr syntax.Expr, categorize 
 	if err != nil {
 		return LiveQuery{}, err
 	}
-	if len(ids) > 1 {
-		if expr, err = keepTenant(expr); err != nil {
-			return LiveQuery{}, err
-		}
+	lim := q.strictest(ids)
+	if expr, err = rewrite(expr, ids, lim); err != nil {
+		return LiveQuery{}, err
 	}
 	return LiveQuery{
 		Tenants: ids,
 		Expr:    expr,
 		Levels:  q.levelsOf(ids, asksForLevels(ctx, expr, categorize)),
-		Limits:  q.strictest(ids),
+		Limits:  lim,
 	}, nil
 }
 

@@ -23,6 +23,7 @@ import (
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
@@ -214,6 +215,7 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 		}
 		r.engine.Budget = run.begin()
 		r.spread = r.newSpread()
+		r.localRuns = r.boundLocalRuns()
 		r.ctx = q.deps.Surveys.Begin(q.withMemory(ctx, ids, selectors, read), model.Interval{})
 		return r
 	}
@@ -258,16 +260,28 @@ func (q *Querier) prepare(
 	if err := checkQuery(req, lim, q.now()); err != nil {
 		return nil, err
 	}
-	if len(ids) > 1 {
-		if query.Expr, err = keepTenant(query.Expr); err != nil {
-			return nil, err
-		}
+	if query.Expr, err = rewrite(query.Expr, ids, lim); err != nil {
+		return nil, err
 	}
 	if step, instant := timingOf(req); !isLog && !instant && step > 0 {
 		align(&query, step, q.cfg.AlignStep)
 	}
 	query.Levels = q.levelsOf(ids, asksForLevels(ctx, query.Expr, lines.Categorize))
 	return req.With(query), nil
+}
+
+// rewrite returns the expression that is evaluated for a query of the tenants. Caches and other members see only this
+// one. Delete requests, ingest rules and label policies do not pass here.
+func rewrite(expr syntax.Expr, ids []string, lim *limits.Limits) (_ syntax.Expr, err error) {
+	if lim.IgnoreEmptyRegexpFilters {
+		if expr, err = syntax.IgnoreEmptyFilters(expr); err != nil {
+			return nil, err
+		}
+	}
+	if len(ids) > 1 {
+		return keepTenant(expr)
+	}
+	return expr, nil
 }
 
 // timingOf returns the step of a request, or zero, and whether the request is evaluated at its end only.

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/internal/trace"
@@ -37,6 +39,8 @@ type request struct {
 	running *runningQuery
 	// spread is where parts may run; nil if only here.
 	spread *spread
+	// localRuns admits the runs in this process; nil if only the queue bounds them.
+	localRuns *semaphore.Weighted
 	// noCache neither reads nor fills the caches.
 	noCache bool
 	id      logql.RequestID
@@ -99,6 +103,12 @@ func entriesOf(v engine.Value) int64 {
 
 // execLocal runs a part of the query here, when the queue lets it, and again after a temporary error.
 func (r *request) execLocal(ctx context.Context, p engine.Request, lim engine.Limits) (res engine.Result, err error) {
+	if r.localRuns != nil {
+		if err := r.localRuns.Acquire(ctx, 1); err != nil {
+			return res, err
+		}
+		defer r.localRuns.Release(1)
+	}
 	_, within := readBy(p)
 	query := p.Common()
 	query.Levels = query.Levels.Within(within)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -46,14 +45,16 @@ func (c *call) run(ctx context.Context, t *tool, raw json.RawMessage, caller Cal
 		return err
 	}
 	c.out.span = c.span
-	if err := membudget.Of(ctx).Take(syntax.MatcherBytes(c.args.text("query"))); err != nil {
-		return fmt.Errorf("cannot compile the regular expressions: %w", err)
-	}
 	ctx, warnings := querier.WithWarnings(ctx)
 	ctx, err := caller.Tenants(ctx, c.args.text("tenant"), c.reach())
 	if err != nil {
 		return err
 	}
+	done, err := c.deps.Querier.TakeMatchers(ctx, syntax.MatcherBytes(c.args.text("query")))
+	if err != nil {
+		return fmt.Errorf("cannot compile the regular expressions: %w", err)
+	}
+	defer done()
 	err = c.deps.Querier.WithTimeout(ctx, func(ctx context.Context) error { return t.run(c, ctx) })
 	c.out.warnings = warnings.List()
 	return err

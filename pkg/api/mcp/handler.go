@@ -36,6 +36,7 @@ type Querier interface {
 	search.Querier
 	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
+	TakeMatchers(ctx context.Context, bytes int64) (done func(), err error)
 	IndexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (querier.IndexStats, error)
 }
 

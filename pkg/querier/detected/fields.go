@@ -44,19 +44,20 @@ type seenField struct {
 type fieldSet struct {
 	fields       map[string]*seenField
 	json, logfmt *pipeline.Pipeline
-	// memory is what names and values draw on.
-	memory *membudget.Account
+	// take takes the memory of names and values.
+	take func(bytes int64) error
 	// asSearch is Options.AsSearch.
 	asSearch bool
 }
 
-func newFieldSet(memory *membudget.Account) (*fieldSet, error) {
+func newFieldSet(ctx context.Context) (*fieldSet, error) {
 	json, err := pipeline.Build([]syntax.Stage{&syntax.JSONParser{}})
 	if err != nil {
 		return nil, err
 	}
 	logfmt, err := pipeline.Build([]syntax.Stage{&syntax.LogfmtParser{}})
-	return &fieldSet{fields: map[string]*seenField{}, json: json, logfmt: logfmt, memory: memory}, err
+	take := func(bytes int64) error { return membudget.TakeInTurn(ctx, bytes) }
+	return &fieldSet{fields: map[string]*seenField{}, json: json, logfmt: logfmt, take: take}, err
 }
 
 // fieldBytes is about what a field takes besides its name, and valueBytes a value besides its text.
@@ -72,7 +73,7 @@ func (f *fieldSet) add(name, value, parser string, path []string) error {
 	}
 	d := f.fields[name]
 	if d == nil {
-		if err := f.memory.Take(int64(len(name)) + fieldBytes + 16*int64(len(path))); err != nil {
+		if err := f.take(int64(len(name)) + fieldBytes + 16*int64(len(path))); err != nil {
 			return err
 		}
 		d = &seenField{values: map[string]struct{}{}}
@@ -90,7 +91,7 @@ func (f *fieldSet) add(name, value, parser string, path []string) error {
 		return nil
 	}
 	d.values[value] = struct{}{}
-	return f.memory.Take(int64(len(value)) + valueBytes)
+	return f.take(int64(len(value)) + valueBytes)
 }
 
 // maxPathKeys bounds the keys in all paths of a line: a deeply nested object has as many as the square of its depth.
@@ -200,7 +201,7 @@ func (f Finder) detect(ctx context.Context, p engine.LogRequest, more widening, 
 	}
 	whole := opts.Catalogue && more != nil
 	p.Categorize = true
-	ctx, memory, leave := f.Memory.Enter(ctx)
+	ctx, _, leave := f.Memory.Enter(ctx)
 	defer leave()
 	res, err := f.Querier.Query(ctx, p)
 	if err != nil {
@@ -208,7 +209,7 @@ func (f Finder) detect(ctx context.Context, p engine.LogRequest, more widening, 
 	}
 	querier.Warn(ctx, res.Warnings...)
 	streams, _ := res.Value.(engine.Streams)
-	set, err := newFieldSet(memory)
+	set, err := newFieldSet(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -206,10 +206,10 @@ func (s *Server) Tail(ctx context.Context, r Request, send func(*Frame) error) e
 		}
 		defer s.tails.done(id)
 	}
-	ctx, account, leave := s.deps.Memory.Enter(ctx)
+	ctx, _, leave := s.deps.Memory.Enter(ctx)
 	defer leave()
 	// The pipeline lives as long as the tail.
-	if err := account.Take(syntax.RegexpCost(query).Bytes(1)); err != nil {
+	if err := membudget.TakeInTurn(ctx, syntax.RegexpCost(query).Bytes(1)); err != nil {
 		return fmt.Errorf("cannot compile the regular expressions: %w", err)
 	}
 	pipe, err := pipeline.Build(query.Stages)
