@@ -172,8 +172,9 @@ func (t *table) common(s *service, r *Row) []string {
 	var out []string
 	for v, n := range counts {
 		name := v.field.name
-		if name == r.Name || all < minLines || float64(n) < nearlyAll*float64(all) || isLevel(name) ||
-			len(r.With) > 0 && meaning.NamesError(name) || name == meaning.EventName && v.value == r.Value {
+		repeatsRow := name == r.Name || len(r.With) > 0 && meaning.NamesError(name) ||
+			r.pattern != nil && (meaning.NamesCallSite(name) || name == meaning.EventName && v.value == r.Value)
+		if repeatsRow || all < minLines || float64(n) < nearlyAll*float64(all) || isLevel(name) {
 			continue
 		}
 		if now := t.tally(v.lines).now; 2*(now-n) < s.total.now-all && 2*now < s.total.now+all {

@@ -10,6 +10,7 @@ import (
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
 )
 
 // The units of numbers that are written with one.
@@ -131,7 +132,7 @@ func (t *table) fieldRow(s *service, f *field) *Row {
 		return nil
 	}
 	r.Name = f.name
-	r.Unit = cmp.Or(f.unit, unitOfName(f.name))
+	r.Unit = cmp.Or(f.unit, unitOfName(f.name, r.Now))
 	if f.part() == logline.Duration {
 		r.Unit = unitSeconds
 	}
@@ -139,12 +140,12 @@ func (t *table) fieldRow(s *service, f *field) *Row {
 	return r
 }
 
-// unitOfName returns the unit that the end of a field's name gives, or "".
-func unitOfName(name string) string {
+// unitOfName returns the unit that a field's name gives a number, or "".
+func unitOfName(name string, number float64) string {
 	if name == "bytes" || strings.HasSuffix(name, "_bytes") {
 		return unitBytes
 	}
-	return timeUnitNames[logline.UnitOfName([]byte(name))]
+	return timeUnitNames[meaning.UnitOf(name, number)]
 }
 
 var timeUnitNames = map[time.Duration]string{

@@ -138,7 +138,7 @@ func (e *Entry) findMessage() Field {
 }
 
 // Attributes returns the names of the metadata that add something to the message, the failure, the request and the
-// duration. They leave out who wrote the record. The IDs of traces and requests come last.
+// duration. They leave out who wrote the record. The call site and the IDs of traces and requests come last.
 func (e *Entry) Attributes() []string {
 	if e.metadata.IsEmpty() {
 		return nil
@@ -147,19 +147,19 @@ func (e *Entry) Attributes() []string {
 		[]string{e.Message.Name, e.Error.Name, e.Duration().Name}, e.Exception.Fields(), e.Request().Fields)
 	shown = slices.DeleteFunc(shown, e.differsInLine)
 
-	var own, ids []string
+	var own, late []string
 	e.metadata.Range(func(l labels.Label) {
 		r := known(bytesOf(l.Name)).role
 		isOutput := (l.Name == "stream" || l.Name == "log_iostream") && (l.Value == "stdout" || l.Value == "stderr")
 		switch {
 		case r == roleBackground || isOutput || l.Value == "" || slices.Contains(shown, l.Name):
-		case r == roleTraceID || r == roleRequestID || l.Name == "span_id":
-			ids = append(ids, l.Name)
+		case r == roleTraceID || r == roleRequestID || l.Name == "span_id" || NamesCallSite(l.Name):
+			late = append(late, l.Name)
 		default:
 			own = append(own, l.Name)
 		}
 	})
-	return append(own, ids...)
+	return append(own, late...)
 }
 
 // differsInLine reports whether the line has another value under a name than the metadata.

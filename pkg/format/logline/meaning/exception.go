@@ -38,7 +38,10 @@ func (e *Entry) findFailure() {
 		x.Message = text
 	}
 	if x.Stack.Value == "" && x.Head() != "" {
-		x.Stack = e.best(roleStack, saysSomething) // Go's stacks have frames alone.
+		// Go's stacks have frames alone. A single line is something else, as in stack=prod.
+		x.Stack = e.best(roleStack, func(f Field) bool {
+			return f.rank == conventional || strings.Contains(f.Value, "\n")
+		})
 	}
 
 	said := strings.Join(x.Lines(), "\n")

@@ -119,7 +119,7 @@ func WithoutVariables(text string) string {
 	const longestCode = 8
 	words := strings.Fields(text)
 	for i, w := range words {
-		if len(text) <= longestCode || !strings.ContainsAny(w, "/@0123456789") || w == "i/o" {
+		if len(text) <= longestCode || !strings.ContainsAny(w, "/@0123456789") || strings.EqualFold(w, "i/o") {
 			continue
 		}
 		isCode := errorCode.MatchString(w) || i > 0 && len(w) <= longestCode && codeName.MatchString(words[i-1])

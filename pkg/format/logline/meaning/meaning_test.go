@@ -99,6 +99,9 @@ func TestShortenKeepsTheCause(t *testing.T) {
 		}
 	}
 	require.Contains(t, Shorten(`{"exc":`+strconv.Quote(crashes(99)["python"].text)+"}", 500), "KeyError: 'zip'")
+	for _, lineBreak := range []string{" ", "#012", "\nweb-1  | "} {
+		require.Contains(t, Shorten(strings.ReplaceAll(crashes(99)["python"].text, "\n", lineBreak), 999), "KeyError")
+	}
 	require.Equal(t, "a\nb…", Shorten("a\nbcdefgh", 6))
 }
 

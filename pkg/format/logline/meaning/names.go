@@ -156,3 +156,8 @@ func NamesTrace(name string) bool { return known([]byte(name)).role == roleTrace
 
 // NamesBackground reports whether metadata of this name says who wrote a record or how it was carried.
 func NamesBackground(name string) bool { return known([]byte(name)).role == roleBackground }
+
+var callSite = regexp.MustCompile(`^code_(?:file_?path|function(?:_name)?|namespace|line(?:no|_number)|column.*)$`)
+
+// NamesCallSite reports whether metadata of this name says which statement of a program wrote a record.
+func NamesCallSite(name string) bool { return callSite.MatchString(name) }

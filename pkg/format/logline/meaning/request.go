@@ -67,7 +67,7 @@ func (e *Entry) findRequest() *Request {
 		return len(taken) < maxFields
 	})
 	e.metadata.Range(func(l labels.Label) {
-		isFile := strings.HasPrefix(l.Name, "code_") || strings.HasPrefix(l.Name, "log_file_")
+		isFile := NamesCallSite(l.Name) || strings.HasPrefix(l.Name, "log_file_")
 		if !isFile && !NamesBackground(l.Name) {
 			add(Field{Name: l.Name, Value: l.Value, InMetadata: true})
 		}
@@ -143,13 +143,21 @@ func durationOf(f Field) Duration {
 		return d
 	}
 
-	unit, longest := logline.UnitOfName(bytesOf(f.Name)), time.Duration(math.MaxInt64)
-	if unit == 0 {
-		// A logger may write its own unit under the name of a convention, as slog does with nanoseconds.
-		unit, longest = conventionalUnits[f.Name], time.Hour
-	}
-	if nanos := number * float64(unit); unit != 0 && nanos < float64(longest) {
+	unit := UnitOf(f.Name, number)
+	if nanos := number * float64(unit); unit != 0 && nanos < math.MaxInt64 {
 		d.Length, d.HasUnit = time.Duration(math.Round(nanos)), true
 	}
 	return d
+}
+
+// UnitOf returns the unit of time that a name gives a number, or 0.
+func UnitOf(name string, number float64) time.Duration {
+	unit, isConventional := conventionalUnits[name]
+	switch {
+	case !isConventional:
+		return logline.UnitOfName(bytesOf(name))
+	case number*unit.Seconds() > time.Hour.Seconds():
+		return 0 // The logger has written a unit of its own, as slog does with nanoseconds.
+	}
+	return unit
 }

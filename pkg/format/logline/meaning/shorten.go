@@ -1,7 +1,6 @@
 package meaning
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -18,22 +17,36 @@ const (
 	longestFrame = 200
 )
 
-// unescaper resolves the escapes that give a stack trace its shape. It keeps the length, and so all offsets.
-var unescaper = strings.NewReplacer(`\\`, `\\`, `\n`, " \n", `\r`, "  ", `\t`, "\t\t")
+// unescaper resolves the escapes of JSON and rsyslog that give a stack trace its shape. It keeps all offsets.
+var unescaper = strings.NewReplacer(
+	`\\`, `\\`, `\n`, " \n", `\r`, "  ", `\t`, "\t\t", "#012", "   \n", "#011", "\t\t\t\t")
 
-// locateStack is parseStack for a text that may also have its stack trace in a quoted string, as JSON has.
-func locateStack(text string) stack {
-	if !strings.Contains(strings.TrimSpace(text), "\n") && strings.Contains(text, `\n`) {
+// causesIn returns the places of the exception and of the root cause, in their order in the text. It guesses more than
+// parseStack does, because a wrong guess only changes which part of a long text is shown.
+func causesIn(text string) (causes []span, framesFirst bool) {
+	if !strings.Contains(strings.TrimSpace(text), "\n") {
 		text = unescaper.Replace(text)
 	}
-	return parseStack(text)
+	s := parseStack(text)
+
+	// A shipper may have joined the lines by blanks, or put a prefix before each of them.
+	end := len(strings.TrimRight(text, " \t\r\n"))
+	if i := strings.LastIndex(text, causedBy+": "); i >= 0 && s.thrown.len() == 0 {
+		s.root = span{i, max(i, min(end, i+longestFrame))}
+	} else if s.thrown.len() == 0 && strings.Contains(text, tracebackHeading) {
+		s.thrown, s.framesFirst = span{len(truncate.Prefix(text, max(0, end-longestFrame))), end}, true
+	}
+
+	causes = slices.DeleteFunc([]span{s.thrown, s.root}, func(c span) bool { return c.len() == 0 || c.from == 0 })
+	slices.SortFunc(causes, func(a, b span) int { return a.from - b.from })
+	return causes, s.framesFirst
 }
 
-// CauseIndex returns the offset of the root cause of the stack trace in a text, or else of its exception, or -1.
+// CauseIndex returns the offset of the last exception of the stack trace in a text. It is -1 if there is none, or if
+// the text begins with it.
 func CauseIndex(text string) int {
-	s := locateStack(text)
-	if cause := cmp.Or(s.root, s.thrown); cause.len() > 0 {
-		return cause.from
+	if causes, _ := causesIn(text); len(causes) > 0 {
+		return causes[len(causes)-1].from
 	}
 	return -1
 }
@@ -44,10 +57,7 @@ func Shorten(text string, limit int) string {
 	if len(text) <= limit {
 		return text
 	}
-	s := locateStack(text)
-	causes := slices.DeleteFunc([]span{s.thrown, s.root}, func(c span) bool { return c.len() == 0 || c.from == 0 })
-	slices.SortFunc(causes, func(a, b span) int { return a.from - b.from })
-
+	causes, framesFirst := causesIn(text)
 	const separator = "\n" + gap + "\n"
 	room := limit - len(separator)*len(causes) - len(gap)
 	share := room / (len(causes) + 1)
@@ -62,7 +72,7 @@ func Shorten(text string, limit int) string {
 		if cause.to <= room-longestFrame || cause.from >= end {
 			continue // Another piece has it.
 		}
-		piece := s.around(text[:end], span{cause.from, min(cause.to, end)}, share)
+		piece := around(text[:end], span{cause.from, min(cause.to, end)}, share, framesFirst)
 		pieces = append(pieces, piece)
 		room -= piece.len()
 		end = piece.from
@@ -91,10 +101,10 @@ func Shorten(text string, limit int) string {
 }
 
 // around returns a piece of at most size bytes with an exception and its innermost frames.
-func (s *stack) around(text string, cause span, size int) span {
+func around(text string, cause span, size int, framesFirst bool) span {
 	// The words that link a cause precede it on its line.
 	before := min(size/2, len("        "+causedBy+": "))
-	if s.framesFirst {
+	if framesFirst {
 		spare := max(0, size-cause.len())
 		before = spare - min(spare/4, len(text)-cause.to)
 	}
