@@ -124,7 +124,8 @@ func (e *Entry) Reasons() []string {
 			continue
 		}
 		text := firstLine(f.Value)
-		if len(reasons) < most && !slices.ContainsFunc(reasons, func(r string) bool { return strings.Contains(r, text) }) {
+		repeated := slices.ContainsFunc(reasons, func(r string) bool { return strings.Contains(r, text) })
+		if len(reasons) < most && !repeated {
 			reasons = slices.DeleteFunc(reasons, func(r string) bool { return strings.Contains(text, r) })
 			reasons = append(reasons, text)
 		}

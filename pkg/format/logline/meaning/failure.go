@@ -108,7 +108,8 @@ func withoutFrames(text string) string {
 var (
 	// codeName matches the word before the code of an error, and errorCode a code that needs no such word.
 	codeName  = regexp.MustCompile(`(?i)^\W*(status|code|errno|error|http|sqlstate|signal|returned|answered)\W*$`)
-	errorCode = regexp.MustCompile(`^\W*((ORA|ERR|E|TS|HTTP)[-_]?|(status|code|errno)=)\d{1,5}\W*$|^[A-Z]+[-_]?\d{1,5}:$`)
+	errorCode = regexp.MustCompile(
+		`^\W*((ORA|ERR|E|TS|HTTP)[-_]?|(status|code|errno)=)\d{1,5}\W*$|^[A-Z]+[-_]?\d{1,5}:$`)
 	// classWord matches the class of an exception, which may have digits.
 	classWord = regexp.MustCompile(`^[A-Za-z][\w.$]*(Error|Exception|\.[A-Z][A-Za-z]+):?$`)
 )

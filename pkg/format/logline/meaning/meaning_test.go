@@ -21,7 +21,8 @@ type crash struct {
 }
 
 func crashes(depth int) map[string]crash {
-	python := tracebackHeading + "\n" + strings.Repeat("  File \"/app/größe.py\", line 7, in pay\n    f(err=x)\n", depth)
+	python := tracebackHeading + "\n" +
+		strings.Repeat("  File \"/app/größe.py\", line 7, in pay\n    f(err=x)\n", depth)
 	java := strings.Repeat("\tat shop.Pay.run(Pay.java:7)\n", depth)
 	node := strings.Repeat("    at pay (/app/pay.js:7:3)\n", depth)
 	return map[string]crash{
@@ -36,18 +37,21 @@ func crashes(depth int) map[string]crash {
 			[]string{"shop.NoRate: no rate", "While handling KeyError: 'zip'"},
 		},
 		"java": {
-			"shop.Refused: no\n" + java + "Caused by: a.BException: b\n" + java + "Caused by: java.io.IOException: full\n" +
-				java + "\tSuppressed: a.CException\n\tCaused by: a.DException\n" + java,
+			"shop.Refused: no\n" + java + "Caused by: a.BException: b\n" + java +
+				"Caused by: java.io.IOException: full\n" + java +
+				"\tSuppressed: a.CException\n\tCaused by: a.DException\n" + java,
 			[]string{"shop.Refused: no", "Caused by java.io.IOException: full"},
 		},
 		"node": {
-			"/app/pay.js:7\n  await fetch(u)\n  ^\n\nTypeError: fetch failed\n" + node + "  [cause]: Error: refused\n" + node,
+			"/app/pay.js:7\n  await fetch(u)\n  ^\n\nTypeError: fetch failed\n" + node +
+				"  [cause]: Error: refused\n" + node,
 			[]string{"TypeError: fetch failed", "Caused by Error: refused"},
 		},
 		"pino": {
 			"Error: no stock\n" + node + "caused by: RangeError: -1\n" + node,
 			[]string{"Error: no stock", "Caused by RangeError: -1"},
 		},
+		"pino-pretty": {"err: {\n  stack:\n    RangeError: taken\n" + node, []string{"RangeError: taken"}},
 		".NET": {
 			"System.Exception: no\n ---> System.IO.IOException: full\n" + strings.Repeat("   at Shop.Pay()\n", depth),
 			[]string{"System.Exception: no", "Caused by System.IO.IOException: full"},
@@ -60,7 +64,10 @@ func crashes(depth int) map[string]crash {
 			"thread 'main' panicked at src/pay.rs:7:3:\nno rate\nnote: run with a backtrace",
 			[]string{"thread 'main' panicked at src/pay.rs:7:3: no rate"},
 		},
-		"anyhow": {"Error: no rate\n\nCaused by:\n    0: open\n    1: full", []string{"Error: no rate", "Caused by full"}},
+		"anyhow": {
+			"Error: no rate\n\nCaused by:\n    0: open\n    1: full",
+			[]string{"Error: no rate", "Caused by full"},
+		},
 	}
 }
 
@@ -126,7 +133,8 @@ func TestTitle(t *testing.T) {
 		EventName, "pay.failed", "error_type", "other", "exception_type", "TypeError", "exception_message", "no")
 	f("502 GET /cart", `10.0.0.7 - - [14/Mar/2026:08:00:00 +0000] "GET /cart HTTP/1.1" 502 512`)
 	f("served · 200 GET /cart", "msg=served status=200",
-		"code_file_path", "/a.go", "http_request_method", "GET", "process_executable_path", "/bin/a", "url_path", "/cart")
+		"code_file_path", "/a.go", "http_request_method", "GET", "process_executable_path", "/bin/a",
+		"http_route", "/:page", "url_path", "/cart")
 
 	long := read(strings.Repeat("word ", 999)+"\n"+python, "error", strings.Repeat("other ", 999)).Title()
 	require.LessOrEqual(t, len(long), maxTitle)

@@ -49,6 +49,9 @@ var conventions = map[string]naming{
 	"exception_type":       {role: roleErrorType, owner: "exception"},
 	"exception_stacktrace": {role: roleStack, owner: "exception"},
 	"trace_id":             {role: roleTraceID},
+
+	"http_server_request_duration": {role: roleDuration},
+	"http_client_request_duration": {role: roleDuration},
 }
 
 // messageNames are the names of messages, the best first.
@@ -110,8 +113,6 @@ func namingOf(name string) naming {
 		return naming{role: roleTraceID, rank: guessed}
 	case requestIDName.MatchString(words):
 		return naming{role: roleRequestID}
-	case conventionalUnits[name] != 0:
-		return naming{role: roleDuration}
 	case logline.IsLatencyName([]byte(name)):
 		// Further words name a part of the work, as in db_duration.
 		rank := len(list)

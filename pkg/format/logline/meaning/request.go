@@ -42,7 +42,8 @@ func (e *Entry) Request() *Request {
 
 // requestOf copies the parts of a request.
 func requestOf(a *logline.Request) *Request {
-	r := &Request{Method: string(a.Method), Path: string(a.Path), Status: strconv.Itoa(a.Status), InText: a.InText}
+	r := &Request{Method: string(a.Method), Path: string(a.Path), InText: a.InText}
+	r.Status = string(a.Append(nil, logline.Status))
 	if a.InText && a.HasDuration {
 		r.duration = Duration{Value: a.Duration.String(), Length: a.Duration, HasUnit: true}
 	}
@@ -53,11 +54,9 @@ func (e *Entry) findRequest() *Request {
 	// Package logline ranks the names, so that a row shows the request that a search sees.
 	ranking := logline.RequestFields{Last: logline.Path, Pathless: true}
 	var taken []Field
-	var parts [logline.Parts]string
 	add := func(f Field) {
-		if part := ranking.Add(bytesOf(f.Name), bytesOf(f.Value)); part != logline.NoPart {
+		if ranking.Add(bytesOf(f.Name), bytesOf(f.Value)) != logline.NoPart {
 			taken = append(taken, f)
-			parts[part] = f.Value
 		}
 	}
 	eachField(e.line, func(f *logline.Field) bool {
@@ -67,8 +66,7 @@ func (e *Entry) findRequest() *Request {
 		return len(taken) < maxFields
 	})
 	e.metadata.Range(func(l labels.Label) {
-		isFile := NamesCallSite(l.Name) || strings.HasPrefix(l.Name, "log_file_")
-		if !isFile && !NamesBackground(l.Name) {
+		if !NamesBackground(l.Name) {
 			add(Field{Name: l.Name, Value: l.Value, InMetadata: true})
 		}
 	})
@@ -77,15 +75,14 @@ func (e *Entry) findRequest() *Request {
 	defer readers.Put(reader)
 	r := &Request{}
 	ofLine, inLine := reader.Request(bytesOf(e.line), logline.Duration)
-	ofFields, inFields := ranking.Request()
+	ofFields := ranking.Partial()
+	// One part alone could be anything, such as the path of a file.
+	hasTwoParts := ofFields.Method != nil && (ofFields.Path != nil || ofFields.Status != 0)
 	switch {
 	case inLine:
 		r = requestOf(&ofLine)
-	case inFields:
+	case hasTwoParts || e.metadata.Has("url_path"):
 		r = requestOf(&ofFields)
-	case parts[logline.Path] != "" && (parts[logline.Method] != "" || e.metadata.Has("url_path")):
-		r.Method, r.Status = parts[logline.Method], parts[logline.Status]
-		r.Path, _, _ = strings.Cut(strings.TrimPrefix(parts[logline.Path], r.Method+" "), "?")
 	}
 
 	for _, f := range taken {
@@ -106,19 +103,6 @@ type Duration struct {
 	// nanoseconds or seconds, and those of Node.js for milliseconds.
 	Length  time.Duration
 	HasUnit bool
-}
-
-// conventionalUnits has the durations of the semantic conventions, and the one of the Elastic Common Schema.
-var conventionalUnits = map[string]time.Duration{
-	"http_server_request_duration": time.Second,
-	"http_client_request_duration": time.Second,
-	"db_client_operation_duration": time.Second,
-	"messaging_process_duration":   time.Second,
-	"http_server_duration":         time.Millisecond,
-	"http_client_duration":         time.Millisecond,
-	"rpc_server_duration":          time.Millisecond,
-	"rpc_client_duration":          time.Millisecond,
-	"event_duration":               time.Nanosecond,
 }
 
 // Duration returns the duration of the request in the text, or else of the field with the best name.
@@ -152,11 +136,8 @@ func durationOf(f Field) Duration {
 
 // UnitOf returns the unit of time that a name gives a number, or 0.
 func UnitOf(name string, number float64) time.Duration {
-	unit, isConventional := conventionalUnits[name]
-	switch {
-	case !isConventional:
-		return logline.UnitOfName(bytesOf(name))
-	case number*unit.Seconds() > time.Hour.Seconds():
+	unit := logline.UnitOfName(bytesOf(name))
+	if conventions[name].role == roleDuration && number*unit.Seconds() > time.Hour.Seconds() {
 		return 0 // The logger has written a unit of its own, as slog does with nanoseconds.
 	}
 	return unit

@@ -43,10 +43,14 @@ var (
 	// raisedLine matches the line that ends a traceback of Python. Its class may have any name.
 	raisedLine = regexp.MustCompile(`^[\w.<>]+(?::|$)`)
 	// thrownLine matches the line before frames that names a class.
-	thrownLine = regexp.MustCompile(`^(?:[\w.$:\\]*(?:Error|Exception)\b|\w+(?:\.\w+)*\.[A-Z][\w$]*(?:: |$))`)
+	thrownLine = regexp.MustCompile(`^(?:[\w.$:\\]*(?:Error|Exception|Rejection)\b|(?:\w+\.)+[A-Z][\w$]*(?:: |$))`)
+	// printedError matches an error that Node.js or a logger prints as an object: indented, or in brackets.
+	printedError = regexp.MustCompile(`^[ \[]+(\w*Error(?: \[\w+\])?: )`)
 	// causeLink matches what Java, pino, Node.js and .NET write before an inner exception. Java indents the causes of
 	// suppressed exceptions by tabs.
 	causeLink = regexp.MustCompile(`^ *(?:[Cc]aused by:|\[cause\]:|--->) +`)
+	// indentedAt matches the frames that have no file, which logline.IsFrame does not take as evidence.
+	indentedAt = regexp.MustCompile(`^[ \t]+at `)
 	// listedCause matches the beginning of an item of the list below "Caused by:" in Rust.
 	listedCause = regexp.MustCompile(`^ +(?:\d+: )?`)
 	// loneFrame and loneException match the lines of a stack trace that were logged one by one, behind a logger's name.
@@ -134,7 +138,7 @@ func parseExceptionFirst(text string) stack {
 			s.root = span{at.from + len(link), at.to}
 		case line == causedBy+":":
 			inList = true
-		case logline.IsFrame(bytesOf(line)) || strings.HasPrefix(strings.TrimLeft(line, " \t"), "at ") && line[0] != 'a':
+		case logline.IsFrame(bytesOf(line)) || indentedAt.MatchString(line):
 			s.hasFrames = true
 		case inList:
 			s.root = span{at.from + len(listedCause.FindString(line)), at.to}
@@ -143,6 +147,8 @@ func parseExceptionFirst(text string) stack {
 			s.thrown, certain = at, at
 		case thrownLine.MatchString(line):
 			s.thrown = at
+		case s.thrown.len() == 0 && printedError.MatchString(line):
+			s.thrown = span{at.from + printedError.FindStringSubmatchIndex(line)[2], at.to}
 		case s.thrown == previous && strings.HasSuffix(previous.in(text), ":"):
 			s.thrown.to = at.to // Rust, for one, writes the message on the next line.
 			if certain == previous {

@@ -35,7 +35,8 @@ func idIn(value string) string {
 	if end := strings.IndexAny(value, ",;])"); end >= 0 {
 		value = value[:end]
 	}
-	if len(value) < minID || strings.Trim(value, "0-") == "" || value == "undefined" || strings.ContainsAny(value, " \n") {
+	isUnset := strings.Trim(value, "0-") == "" || value == "undefined"
+	if len(value) < minID || isUnset || strings.ContainsAny(value, " \n") {
 		return ""
 	}
 	return value
