@@ -41,7 +41,7 @@ func limit(patterns []Pattern, n int) (_ []Pattern, cut bool) {
 }
 
 func urgency(level string) int {
-	if logline.LevelOfName([]byte(level)).IsError() {
+	if logline.ReadStoredLevel([]byte(level)).Named.IsError() {
 		return 1
 	}
 	return 0

@@ -36,7 +36,7 @@ type candidate struct {
 
 // ofLevel returns the candidate of a row about lines of one level.
 func ofLevel(name, level string) candidate {
-	switch logline.LevelOfName([]byte(level)).Class() {
+	switch logline.ReadStoredLevel([]byte(level)).Named.Class() {
 	case logline.Critical:
 		return candidate{name: name, urgency: critical, about: "errors"}
 	case logline.Error:

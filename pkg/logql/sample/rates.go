@@ -19,7 +19,7 @@ import (
 func rates(lines Counts, size int64) Counts {
 	wrong, ordinary := Counts{}, Counts{}
 	for g, n := range lines {
-		if level := logline.LevelOfName([]byte(g.Level)); level == logline.Warn || level.IsError() {
+		if level := logline.ReadStoredLevel([]byte(g.Level)).Named; level == logline.Warn || level.IsError() {
 			wrong[g] = n
 		} else {
 			ordinary[g] = n

@@ -47,7 +47,9 @@ func (s *scene) fail(from int64, carry carrier, text func() string) (last *meani
 		line, pairs := carry(strings.ReplaceAll(text(), "#", fmt.Sprintf("7%x", s.rnd.Uint32())))
 		e := model.Entry{Timestamp: start.UnixNano() + at*1e9 + s.count, Line: line}
 		metadata := labels.FromStrings(append(pairs, levelLabel, "error")...)
-		metadata.Range(func(l labels.Label) { e.Metadata = append(e.Metadata, model.Pair{Name: l.Name, Value: l.Value}) })
+		metadata.Range(func(l labels.Label) {
+			e.Metadata = append(e.Metadata, model.Pair{Name: l.Name, Value: l.Value})
+		})
 		s.src.Add(labels.FromStrings("service_name", "web", "env", "prod"), e)
 		last = meaning.Read(line, metadata)
 	}

@@ -18,14 +18,16 @@ const (
 	// maxLevels limits the levels of one service. Further ones count as no level.
 	maxLevels = 32
 	// wrongLevels are the levels of warnings and errors.
-	wrongLevels = "warn|warning|" + logline.ErrorLevels
+	wrongLevels = "warn|warning|[456]0|[WEFwef]|" + logline.ErrorLevels
 )
 
 func isWrong(level string) bool {
-	return isWarning(level) || logline.LevelOfName([]byte(level)).IsError()
+	return isWarning(level) || logline.ReadStoredLevel([]byte(level)).Named.IsError()
 }
 
-func isWarning(level string) bool { return logline.LevelOfName([]byte(level)) == logline.Warn }
+func isWarning(level string) bool {
+	return logline.ReadStoredLevel([]byte(level)).Named == logline.Warn
+}
 
 func isError(level string) bool { return isWrong(level) && !isWarning(level) }
 

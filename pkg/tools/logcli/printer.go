@@ -181,7 +181,7 @@ func (p *printer) text(entries []client.Entry) {
 	}
 	for i, e := range entries {
 		at := time.Unix(0, e.Timestamp).In(p.location).Format(p.timeLayout)
-		level := logline.LevelOfName([]byte(cmp.Or(e.Labels["level"], e.Labels[logline.DetectedLevel])))
+		level := logline.ReadStoredLevel([]byte(cmp.Or(e.Labels["level"], e.Labels[logline.DetectedLevel]))).Named
 		if c := levelColours[level.Class()]; p.paint && c != "" {
 			at = c + at + colourOff
 		}

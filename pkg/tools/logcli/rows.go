@@ -74,7 +74,8 @@ func (p *printer) findConstant(entries []client.Entry) {
 		}
 		first, same := stream[0], map[string]string{}
 		for _, name := range meaning.Read(first.Line, labels.FromMap(p.shown(metadataOf(first)))).Attributes() {
-			if !slices.ContainsFunc(stream, func(e *client.Entry) bool { return e.Labels[name] != first.Labels[name] }) {
+			differs := func(e *client.Entry) bool { return e.Labels[name] != first.Labels[name] }
+			if !slices.ContainsFunc(stream, differs) {
 				same[name] = first.Labels[name]
 			}
 		}
