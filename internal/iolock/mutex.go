@@ -2,11 +2,14 @@ package iolock
 
 import "sync"
 
-// Mutex is a mutual exclusion lock that may be held during I/O. Its zero value is unlocked.
+// Mutex is a mutual exclusion lock that may be held during I/O. Callers get it in the order of their arrival, so a
+// loop that always has more work cannot keep another caller waiting. Its zero value is unlocked.
 type Mutex struct {
 	mu       sync.Mutex
 	released sync.Cond
-	held     bool
+	// next is the ticket of the next caller, and serving the ticket that may hold the mutex.
+	next    uint64
+	serving uint64
 }
 
 // Lock waits until the mutex is free, and takes it.
@@ -16,19 +19,20 @@ func (m *Mutex) Lock() {
 	if m.released.L == nil {
 		m.released.L = &m.mu
 	}
-	for m.held {
+	ticket := m.next
+	m.next++
+	for m.serving != ticket {
 		m.released.Wait()
 	}
-	m.held = true
 }
 
 // Unlock releases the mutex.
 func (m *Mutex) Unlock() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.held {
+	if m.serving == m.next {
 		panic("BUG: unlock of an unlocked iolock.Mutex")
 	}
-	m.held = false
-	m.released.Signal()
+	m.serving++
+	m.released.Broadcast()
 }

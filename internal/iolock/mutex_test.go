@@ -29,3 +29,26 @@ func TestMutex(t *testing.T) {
 		require.Panics(t, m.Unlock)
 	})
 }
+
+func TestLaterCallersDoNotOvertake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var (
+			m      Mutex
+			wg     sync.WaitGroup
+			rounds int
+		)
+		defer wg.Wait()
+		wg.Go(func() {
+			for range 100 {
+				m.Lock()
+				time.Sleep(time.Second)
+				rounds++
+				m.Unlock()
+			}
+		})
+		synctest.Wait()
+		m.Lock()
+		defer m.Unlock()
+		require.Equal(t, 1, rounds)
+	})
+}
