@@ -78,7 +78,8 @@
 // # Flush
 //
 // A closed chunk passes a pipeline of goroutines and queues, with a diagram in flush.go: compress its blocks, store the
-// object, write its index entries, log that it is flushed.
+// object, write its index entries, log that it is flushed. A wait covers only the chunks that existed when it began
+// (flush_wait.go).
 //
 // # Several members
 //

@@ -67,29 +67,6 @@ const (
 	rowsMany      = 256
 )
 
-// flushAll closes all chunks, and ends the pauses of those that wait: see Ingester.Flush.
-func (f *flusher) flushAll() {
-	f.streams.eachChunk(func(p *memChunk) {
-		if p.state == chunkOpen {
-			f.sealer.closeChunkLocked(p, reasonForced)
-		}
-		if !p.awaitsCover || f.lifecycle.state() != Running {
-			f.flushes.hurry(p)
-		}
-	})
-}
-
-// flushAllAndWait is flushAll, and waits until every closed chunk is stored and indexed.
-func (f *flusher) flushAllAndWait(ctx context.Context) error {
-	f.flushAll()
-	for f.flushes.outstanding.Load() > 0 {
-		if backoff.Sleep(ctx, 5*time.Millisecond) != nil {
-			return context.Cause(ctx)
-		}
-	}
-	return nil
-}
-
 // flushBeforeStop flushes everything, up to a timeout. The rest stays in the log; without a log it is lost.
 func (f *flusher) flushBeforeStop() error {
 	timeout := f.cfg.ShutdownTimeout
@@ -105,7 +82,7 @@ func (f *flusher) flushBeforeStop() error {
 	}
 	begin := time.Now()
 	f.hurryAt.Store(new(begin.Add(timeout / 3)))
-	if err := f.flushAllAndWait(ctx); err != nil {
+	if err := f.forceAndWait(ctx, begin); err != nil {
 		left := f.flushes.outstanding.Load()
 		if !f.logs.enabled() && f.transfer == nil {
 			return fmt.Errorf("cannot flush everything before the stop: there is no write-ahead log, so %d chunks are lost: %w", left, err)
@@ -114,14 +91,6 @@ func (f *flusher) flushBeforeStop() error {
 		return nil
 	}
 	f.log.Info("flush on shutdown finished", "duration", time.Since(begin))
-	return nil
-}
-
-// failedSince returns the error of the last attempt to flush a chunk that has failed after a time, or nil.
-func (f *flusher) failedSince(since time.Time) error {
-	if last := f.flushes.lastFailure.Load(); last != nil && !last.at.Before(since) {
-		return last.err
-	}
 	return nil
 }
 
@@ -159,11 +128,12 @@ func (f *flusher) retry(ctx context.Context, p *memChunk, what string, err error
 		f.logs.evacuateCaches() // The bucket may be a directory that shares a quota with the caches.
 	}
 	p.attempts++
+	failure := &flushFailure{at: time.Now(), err: err}
 	p.stream.mu.Lock()
-	p.awaitsCover = false
+	p.awaitsCover, p.failure = false, failure
 	p.stream.mu.Unlock()
 	f.metrics.flushFailures.Inc()
-	f.flushes.lastFailure.Store(&flushFailure{at: time.Now(), err: err})
+	f.flushes.lastFailure.Store(failure)
 	pause := backoff.Delay(f.cfg.MinBackoff, f.cfg.MaxBackoff, p.attempts-1)
 	f.log.Warn(what, "stream", p.stream.labels.String(), "tenant", p.stream.tenant.name, "attempt", p.attempts, "next", pause, "err", err)
 	f.flushes.later(p, pause)
@@ -234,6 +204,10 @@ func (f *flusher) indexed(batch []*memChunk) {
 	for _, p := range batch {
 		s := p.stream
 		s.mu.Lock()
+		// The counts change under the lock, so that they are right when a wait for the chunk ends.
+		f.metrics.flushed(p.reason)
+		f.streams.unflushedChunks.Add(-1)
+		f.flushes.outstanding.Add(-1)
 		p.state, p.indexed = chunkIndexed, now
 		// Its entries are in the bucket, so it needs no segments of the logs any more.
 		p.segment, p.unlogged, p.checkpoint, p.fresh = 0, 0, 0, nil
@@ -241,10 +215,8 @@ func (f *flusher) indexed(batch []*memChunk) {
 			f.memory.unlinkLocked(s, p)
 		}
 		s.mu.Unlock()
-		f.metrics.flushed(p.reason)
 	}
-	f.streams.unflushedChunks.Add(-int64(len(batch)))
-	if f.flushes.outstanding.Add(-int64(len(batch))) == 0 {
+	if f.flushes.outstanding.Load() == 0 {
 		notify(f.logs.signal)
 	}
 }

@@ -9,15 +9,21 @@ import (
 
 // Flush closes all chunks and returns; they are stored asynchronously. Failed chunks are retried at once. Chunks that
 // wait for a promised cover go on waiting, unless the ingester is stopping.
-func (i *Ingester) Flush() { i.flusher.flushAll() }
+func (i *Ingester) Flush() { i.flusher.force(time.Now()) }
 
-// FlushWait closes all chunks and waits until every closed chunk is stored and indexed. It fails until the replay has
-// finished, because the log has lines that are in no chunk yet.
-func (i *Ingester) FlushWait(ctx context.Context) error {
+// FlushWait is FlushBefore for all entries that were received before the call.
+func (i *Ingester) FlushWait(ctx context.Context) error { return i.FlushBefore(ctx, time.Now()) }
+
+// FlushBefore closes the chunks with entries that were received by a time, and waits until they are stored and indexed.
+// It fails until the replay has finished, because the log has lines that are in no chunk yet.
+func (i *Ingester) FlushBefore(ctx context.Context, cutoff time.Time) error {
 	if err := i.Replayed(); err != nil {
 		return err
 	}
-	return i.flusher.flushAllAndWait(ctx)
+	if replayed := *i.replayed.Load(); replayed.After(cutoff) {
+		cutoff = replayed // The chunks of the replay have entries of any age.
+	}
+	return i.flusher.forceAndWait(ctx, cutoff)
 }
 
 // Drain is FlushWait, and also waits until no segment of the logs has an entry that was acknowledged before the call.
@@ -34,7 +40,7 @@ func (i *Ingester) Drain(ctx context.Context) error {
 	return i.truncator.awaitDrain(ctx, request)
 }
 
-// FlushFailedSince returns the error of the last attempt to flush a chunk that has failed after a time, or nil.
+// FlushFailedSince returns the error of an unflushed chunk that existed at a time and has failed since, or nil.
 func (i *Ingester) FlushFailedSince(since time.Time) error { return i.flusher.failedSince(since) }
 
 // HasUnflushed reports whether there may be entries that are neither in the bucket nor transferred, including those

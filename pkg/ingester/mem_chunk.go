@@ -138,6 +138,8 @@ type flushState struct {
 	key string
 	// indexed is the time at which the chunk was stored and indexed, in nanoseconds.
 	indexed int64
+	// failure is the last attempt that has failed, or nil.
+	failure *flushFailure
 
 	// The others belong to the goroutine that flushes the chunk: the number of failed attempts, and whether the object
 	// is in the bucket.
