@@ -98,6 +98,7 @@ type App struct {
 	peers       *rpc.Pool
 	members     *cluster.Members
 	ledger      *completeness.Ledger
+	repairer    *completeness.Repairer
 	walIdentity *wal.Identity
 	watermarks  *watermark.Tracker
 	ingester    *ingester.Ingester
@@ -383,6 +384,9 @@ func (a *App) Run(ctx context.Context) error {
 		parts.Start("ingester", a.ingester.Run)
 		parts.Start("distributor", a.distributor.Run)
 	}
+	if a.repairer != nil {
+		a.tasks.Go(a.repairer.Run)
+	}
 	if a.runsJobs() {
 		parts.Start("compactor", a.runCompactor)
 		parts.Start("notifier", a.notifiers.Run)
@@ -424,6 +428,7 @@ func (a *App) Run(ctx context.Context) error {
 		err = errors.Join(err, parts.Stop("ring", "rpc")) // The parts of queries that still run here need the index.
 	}
 	err = errors.Join(err, parts.Stop("shipper"))
+	a.watermarks.AnnounceHandOver(context.WithoutCancel(ctx))
 	a.noteEmptyDays(context.WithoutCancel(ctx), true)
 	if a.watermarks.Drained() {
 		a.ledger.Leave(context.WithoutCancel(ctx))

@@ -57,6 +57,12 @@ func (a *App) newLedger() error {
 		}
 	}
 	a.ledger = completeness.New(cfg, deps)
+	if a.set.Clustered && a.writes() {
+		a.repairer = completeness.NewRepairer(a.ledger, a.watermarks, a.set.Ingester.FlushTimeout)
+		if err := a.registry.Register(a.repairer); err != nil {
+			return err
+		}
+	}
 	return a.registry.Register(a.ledger)
 }
 

@@ -13,7 +13,7 @@ func (a *App) flush() (wait func(context.Context) error) {
 	a.tasks.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, a.set.Ingester.FlushTimeout)
 		defer cancel()
-		err := a.watermarks.Flush(ctx)
+		err := a.watermarks.FlushBefore(ctx, begin)
 		switch {
 		case errors.Is(err, context.Canceled):
 			a.logger.Info("shutdown before everything was flushed, WAL keeps the rest", "duration", time.Since(begin))

@@ -13,11 +13,12 @@ import (
 // newWatermarks builds the tracker of which lines are in the bucket. newDistributor registers the write path with it.
 func (a *App) newWatermarks() {
 	deps := watermark.Deps{
-		Self:        a.ring.Self().ID,
-		Members:     a.members,
-		Awaited:     func(ctx context.Context) ([]string, error) { return a.ledger.Awaited(ctx) },
-		Passed:      func() time.Time { return time.Time{} },
-		BeforeFlush: func() {},
+		Self:           a.ring.Self().ID,
+		Members:        a.members,
+		Awaited:        func(ctx context.Context) ([]string, error) { return a.ledger.Awaited(ctx) },
+		Passed:         func() time.Time { return time.Time{} },
+		BeforeFlush:    func() {},
+		PeerHandedOver: func() { a.ledger.PeerHandedOver() },
 	}
 	if a.deletes != nil {
 		// Later flushes must know the requests for which the compactor passes the barrier: see replicas.OpenCover.

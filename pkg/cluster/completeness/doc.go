@@ -86,6 +86,12 @@
 // most viewLifetime old. In return, a member that enters the register while it does not reach all others waits for that
 // time (Visible). The same holds for a dead name whose record has lapsed, so that it costs reads no listing.
 //
+// # Repair
+//
+// A replica that is lost for good is not made again. Instead each survivor flushes the lines that it had at the time of
+// the loss, and uploads their index rows (repair.go). A loss is a former disk, a member that was removed or replaced,
+// or a hand-over (losses.go). The rule does not rely on a repair: it learns of that flush as of any other.
+//
 // # Caching
 //
 // An answer with a warning is never cached. Neither is a complete answer during which a member has failed, or that was
@@ -108,5 +114,6 @@
 //
 // Lock order: the turn of Ledger.publishing, the turn of Ledger.listing, Ledger.syncing, the lock of the ring,
 // Ledger.mu. Only the turns are held during requests to the bucket. Read.mu and Ledger.saving are taken before
-// Ledger.mu, and Ledger.saving is held while the file of placements or the note of the log is written.
+// Ledger.mu, and Ledger.saving is held while the file of placements or the note of the log is written. Repairer.mu is
+// taken before Ledger.syncing.
 package completeness

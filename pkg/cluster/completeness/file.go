@@ -15,11 +15,12 @@ const fileVersion = 1
 
 // placementsFile is the content of Config.File. FORMAT.md describes it.
 type placementsFile struct {
-	Version    int              `json:"version"`
-	Disk       string           `json:"disk"`
-	Exposed    []Placement      `json:"exposed"`
-	Departed   []savedDeparture `json:"departed,omitempty"`
-	Registered []string         `json:"registered,omitzero"`
+	Version        int              `json:"version"`
+	Disk           string           `json:"disk"`
+	Exposed        []Placement      `json:"exposed"`
+	Departed       []savedDeparture `json:"departed,omitempty"`
+	Registered     []string         `json:"registered,omitzero"`
+	PeerHandedOver bool             `json:"peer_handed_over,omitempty"`
 }
 
 // savedDeparture is a departure, with its time in milliseconds since 1970.
@@ -63,6 +64,9 @@ func (l *Ledger) load() {
 			recorded: d.Recorded,
 		}
 	}
+	if f.PeerHandedOver {
+		l.handOverAt = l.started
+	}
 	l.registered = f.Registered
 	l.disk, l.changed = f.Disk, false
 }
@@ -79,6 +83,7 @@ func (l *Ledger) save() {
 	}
 	l.changed = false
 	f := placementsFile{Version: fileVersion, Disk: l.disk, Registered: l.registered}
+	f.PeerHandedOver = !l.handOverAt.IsZero()
 	for _, e := range l.own {
 		if !e.newest.IsZero() {
 			f.Exposed = append(f.Exposed, e.Placement)

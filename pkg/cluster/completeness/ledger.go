@@ -116,6 +116,8 @@ type Ledger struct {
 	members  []ring.Member
 	listed   map[string]*ring.Member
 	observed *view
+	// handOverAt is when a peer last handed lines over. It is zero once this member has flushed them.
+	handOverAt time.Time
 	// joined is set once this member has been active in the ring.
 	joined bool
 	// wasHealthy has the members of the ring that this process has seen healthy.
@@ -245,10 +247,15 @@ func (l *Ledger) sync() []ring.Member {
 		l.Review()
 	}
 	for i := range before {
-		if m := &before[i]; !m.Self && l.listed[m.ID] == nil {
+		m := &before[i]
+		switch now := l.listed[m.ID]; {
+		case now == nil && !m.Self:
 			l.departLocked(v, m)
-		} else if now := l.listed[m.ID]; now != nil && now.Incarnation != m.Incarnation && v.recordOf(now) == nil {
+		case now == nil:
+		case now.Incarnation != m.Incarnation && v.recordOf(now) == nil:
 			l.restarted = true
+		case !m.Self && now.State == ring.Active && m.State != ring.Active:
+			l.restarted = true // Its replay may have found the log damaged.
 		}
 	}
 	known := len(l.departed)

@@ -79,6 +79,8 @@ func (l *Ledger) tick(ctx context.Context) {
 	if l.alert.Load() > 0 || l.listing.err() != nil {
 		l.tryPublish(ctx)
 		l.alert.Add(-1)
+	} else if l.awaitsRecord() {
+		l.tryPublish(ctx)
 	}
 	l.reviewRunning()
 	l.collect(ctx)

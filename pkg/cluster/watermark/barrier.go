@@ -27,6 +27,9 @@ const (
 	stepFlush     step = ""
 )
 
+// stepHandedOver belongs to no barrier. It asks for a flush that the caller does not wait for.
+const stepHandedOver step = "handed-over"
+
 var (
 	// callFlush makes a member take a step of a barrier.
 	callFlush = cluster.Call[[]byte, cluster.None]{Name: "flush", Question: cluster.Bytes, Answer: cluster.Nothing}
@@ -46,9 +49,11 @@ func (t *Tracker) takeStep(ctx context.Context, s []byte) (_ cluster.None, err e
 		err = t.memory.Replayed()
 	case step(s) == stepEndCopies:
 		err = t.copies.EndCopies(ctx)
+	case step(s) == stepHandedOver:
+		t.deps.PeerHandedOver()
 	default:
 		t.deps.BeforeFlush()
-		err = errors.Join(t.memory.Drain(ctx), t.index.Flush(ctx), t.HandedOver())
+		err = errors.Join(t.memory.Drain(ctx), t.uploadFlushed(ctx))
 	}
 	return cluster.None{}, err
 }

@@ -24,6 +24,8 @@
 //  3. Flush and upload. That includes the lines that copies have delivered until the second step. Remove the flushed
 //     lines from the write-ahead log, which would otherwise keep deleted lines on the disk.
 //
+// Each step waits only for the copies, chunks and index files that existed when it began, so pushes need not pause.
+//
 // With a single step, a hint could reach a member after its flush, and bring back lines that a request has deleted.
 //
 // The barrier fails if a member does not take a step, has handed lines over, or has started meanwhile. It also fails

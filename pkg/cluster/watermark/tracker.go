@@ -21,9 +21,9 @@ type Memory interface {
 	// FlushedBefore returns a time before which the chunks of all lines that were received are flushed, or the zero
 	// time if that is not known.
 	FlushedBefore() time.Time
-	// FlushWait flushes all lines that were received before the call, or fails.
-	FlushWait(ctx context.Context) error
-	// Drain is FlushWait, and also removes these lines from the write-ahead log.
+	// FlushBefore flushes all lines that were received by a time, or fails. It does not wait for later lines.
+	FlushBefore(ctx context.Context, cutoff time.Time) error
+	// Drain flushes all lines that were received before the call, and removes them from the write-ahead log.
 	Drain(ctx context.Context) error
 	// HasUnflushed reports whether a line may be in no flushed chunk.
 	HasUnflushed() bool
@@ -56,6 +56,8 @@ type Deps struct {
 	Passed func() time.Time
 	// BeforeFlush is called before this member flushes for a barrier.
 	BeforeFlush func()
+	// PeerHandedOver is called when a peer has called AnnounceHandOver.
+	PeerHandedOver func()
 }
 
 // Tracker knows where the acknowledged lines of a member are on their way into the bucket, and asks the trackers of the
@@ -92,6 +94,20 @@ func (t *Tracker) Track(s *rpc.Server, memory Memory, index Index, copies Copies
 // them as flushed or uploaded, so its tracker vouches for nothing any more. Only a member that stops does this.
 func (t *Tracker) HandOver() { t.handedOver.Store(true) }
 
+// announceTimeout bounds AnnounceHandOver. A member of an earlier release answers only when it has flushed.
+const announceTimeout = time.Second
+
+// AnnounceHandOver asks the peers to flush if this member has handed anything over, since the receiver may be its only
+// holder now. A peer that misses the call flushes when this member has left the ring.
+func (t *Tracker) AnnounceHandOver(ctx context.Context) {
+	if !t.handedOver.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
+	defer cancel()
+	callFlush.Ask(ctx, t.deps.Members, cluster.Answering, []byte(stepHandedOver))
+}
+
 var errHandedOver = fmt.Errorf("%w: it has given lines to peers", writeapi.ErrUnavailable)
 
 // HandedOver returns an error after HandOver. A flush or a read that has succeeded is void if that is the case
@@ -109,11 +125,29 @@ func (t *Tracker) Drained() bool {
 }
 
 // Flush puts all lines that this member has received into the bucket.
-func (t *Tracker) Flush(ctx context.Context) error {
+func (t *Tracker) Flush(ctx context.Context) error { return t.FlushBefore(ctx, time.Now()) }
+
+// FlushBefore puts the lines that this member had received by a time into the bucket.
+func (t *Tracker) FlushBefore(ctx context.Context, cutoff time.Time) error {
 	if t.memory == nil {
 		return nil
 	}
-	return errors.Join(t.memory.FlushWait(ctx), t.index.Flush(ctx), t.HandedOver())
+	return errors.Join(t.memory.FlushBefore(ctx, cutoff), t.uploadFlushed(ctx))
+}
+
+// uploadFlushed uploads the index rows of the chunks that are flushed by now, and raises the watermark accordingly. Own
+// cannot do that on a busy member: it would wait for the rows of later chunks, too.
+func (t *Tracker) uploadFlushed(ctx context.Context) error {
+	flushed := t.memory.FlushedBefore()
+	if err := errors.Join(t.index.Flush(ctx), t.HandedOver()); err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if flushed.After(t.mark) {
+		t.mark = flushed
+	}
+	return nil
 }
 
 // callAge asks a member for its watermark. The answer is an age, because the clocks of members differ. It is null if
@@ -179,4 +213,14 @@ func (t *Tracker) Marks(ctx context.Context) Marks {
 		}
 	}
 	return marks
+}
+
+// Answering calls all peers that hold lines, and returns the IDs of those that answer in time.
+func (t *Tracker) Answering(ctx context.Context) (ids []string) {
+	for _, a := range callAge.Ask(ctx, t.deps.Members, cluster.Everybody, cluster.None{}) {
+		if a.Err == nil {
+			ids = append(ids, a.Member.ID)
+		}
+	}
+	return ids
 }

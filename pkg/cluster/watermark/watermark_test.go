@@ -61,11 +61,12 @@ func newTestCluster(t *testing.T, n int) *testCluster {
 		pool, err := rpc.NewPool(cfg, l.Addr().String(), server, prometheus.NewRegistry(), log)
 		require.NoError(t, err)
 		m.Tracker = New(Deps{
-			Self:        m.id,
-			Members:     cluster.New(m, pool, log),
-			Awaited:     func(context.Context) ([]string, error) { return c.awaited, nil },
-			Passed:      func() time.Time { return time.Time{} },
-			BeforeFlush: func() {},
+			Self:           m.id,
+			Members:        cluster.New(m, pool, log),
+			Awaited:        func(context.Context) ([]string, error) { return c.awaited, nil },
+			Passed:         func() time.Time { return time.Time{} },
+			BeforeFlush:    func() {},
+			PeerHandedOver: func() { _ = m.log(m.id + " is told") },
 		})
 		m.Track(server, m, testIndex{m}, m)
 		ctx, cancel := context.WithCancel(context.Background())
@@ -113,7 +114,7 @@ func (m *testMember) Replayed() (err error) {
 	return err
 }
 
-func (*testMember) FlushWait(context.Context) error {
+func (*testMember) FlushBefore(context.Context, time.Time) error {
 	return errors.New("a barrier must also empty the write-ahead log")
 }
 
@@ -198,4 +199,26 @@ func TestWatermark(t *testing.T) {
 	m.flushed = time.Unix(400, 0)
 	require.Equal(t, time.Unix(300, 0), m.Own())
 	require.False(t, m.Drained())
+}
+
+func TestLaterRowsDoNotHoldBackTheWatermarkOfAFlush(t *testing.T) {
+	m := newTestCluster(t, 1).members[0]
+	m.flushed = time.Now()
+	require.NoError(t, m.Barrier(t.Context()))
+	m.written++
+	require.Equal(t, m.flushed, m.Own())
+}
+
+func TestOnlyAHandOverIsAnnounced(t *testing.T) {
+	c := newTestCluster(t, 3)
+	m := c.members[0]
+	m.AnnounceHandOver(t.Context())
+	c.change(func() { require.Empty(t, c.events) })
+
+	m.HandOver()
+	require.Eventually(t, func() (told bool) {
+		m.AnnounceHandOver(t.Context())
+		c.change(func() { told = slices.Contains(c.events, "1 is told") && slices.Contains(c.events, "2 is told") })
+		return told
+	}, time.Minute, time.Millisecond)
 }
