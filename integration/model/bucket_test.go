@@ -74,7 +74,7 @@ func objectClass(key string) string {
 		return "bundle"
 	case strings.HasPrefix(key, "index/"):
 		return "index"
-	case strings.HasPrefix(key, "tenant"):
+	case strings.HasPrefix(key, "tenant"), strings.HasPrefix(key, busyTenant+"/"):
 		return "chunk"
 	}
 	return "other"
@@ -196,6 +196,9 @@ func (b *bucketClient) request(ctx context.Context, key string, do func(context.
 	}
 	if fault == bucketSlow {
 		time.Sleep(time.Second / 2)
+	}
+	if strings.HasPrefix(key, busyTenant+"/") {
+		time.Sleep(busyPutTime)
 	}
 	refuses := fault == bucketRefuses || fault == bucketDown+b.store
 	if refuses || fault == bucketNoPuts && key != "" || fault == bucketFlaky && rand.N(6) == 0 {

@@ -24,6 +24,9 @@
 // or restores a backup into the running cluster (backup_test.go). The store of an earlier period is emptied, or another
 // cluster shares it (old_bucket_test.go).
 //
+// In the histories of TestModel/busy the pushes never pause. Each flush, delete request, expiry and restart must end
+// within a bound. Then one member after the other loses its replicas, and no operator flushes (busy_test.go).
+//
 // Every third seed has schema v11 on boltdb-shipper, two replicas and Redis. Blocks mix lines with and without
 // metadata, and whole and truncated JSON (shop_test.go). Some pushes are stored as release 0.7.0 stored them, and are
 // repeated (levels_test.go). Tenants, streams and diverged replicas get the same lines with other metadata

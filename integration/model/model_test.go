@@ -73,6 +73,7 @@ func TestModel(t *testing.T) {
 			"single stores joined", "dead names settled by time",
 		}, watchedMetrics...))
 	})
+	t.Run("busy", runBusySeeds)
 	t.Run("changes", func(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfChanges, drawChanges, []string{
 			"operations: " + opExpiry, "lines seen expired", "lines seen back after an expiry",

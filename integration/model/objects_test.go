@@ -90,6 +90,9 @@ func (w *world) findDeletedLine(b *fsck.Bucket) string {
 	listing, err := b.List(ctx, fsck.AllDays, func(int64) {})
 	w.must(err)
 	for _, o := range listing.Objects {
+		if o.Tenant == busyTenant {
+			continue
+		}
 		c, _, err := b.Open(ctx, o.ChunkName)
 		if err != nil {
 			return fmt.Sprintf("chunk %s cannot be read: %v", o.Key(), err)

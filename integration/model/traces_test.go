@@ -45,6 +45,9 @@ func (w *world) findDeletedSkipIndexIn(in objstore.Bucket) string {
 			return fmt.Sprintf("bundle %s cannot be read: %v", bundles[i].ID(), err)
 		}
 		for _, ref := range directory.Refs() {
+			if ref.Tenant == busyTenant {
+				continue
+			}
 			index, _, err := skipindex.Open(directory.Object(data, ref), ref)
 			w.must(err)
 			w.count("skip indexes examined")
@@ -96,7 +99,8 @@ func (o *oracle) traceIn(index *skipindex.ChunkIndex, block *skipindex.Block) (t
 // findDeletedStream looks in all index files, superseded or not, for a stream of which every line is deleted.
 func (w *world) findDeletedStream(b *fsck.Bucket) (message string) {
 	// Rows of label names have the empty tenant.
-	left := map[string]bool{}
+	busyID := schema.SeriesIDOf(busyStream).String()
+	left := map[string]bool{busyID: true, busyTenant + busyID: true}
 	for _, l := range w.oracle.all {
 		if l.presence != forbidden {
 			id := schema.SeriesIDOf(l.Stream).String()

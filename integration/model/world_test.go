@@ -44,6 +44,8 @@ type world struct {
 	episode   episode
 	// race is the second client, nil while there is none.
 	race *race
+	// endBusy ends the client of opBusy. It is nil while there is none.
+	endBusy func()
 	// flushed is set while all lines that were ever pushed are in the bucket.
 	flushed bool
 	// sure are the weakest settings under which lines outside the bucket were placed.
@@ -143,6 +145,10 @@ func (w *world) apply(op Op) {
 		w.endRace()
 	}
 	if w.cfg.concernsGivenUp(op) {
+		return
+	}
+	if slices.Contains(busyKinds, op.Kind) {
+		w.applyBusy(op)
 		return
 	}
 	switch op.Kind {
@@ -414,6 +420,9 @@ func (w *world) checkBucket() {
 	w.apply(Op{Kind: opSettle})
 	lastFault, rolledOut := w.disturbed, w.isRolledOut()
 	w.stopAll(opStop)
+	if w.endBusy != nil {
+		w.endBusy()
+	}
 	m := w.members[0]
 	if w.cfg.Bucket != "local" {
 		var err error
