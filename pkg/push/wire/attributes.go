@@ -19,6 +19,10 @@ type attribute struct {
 	// key is the name that the client wrote. It is empty for a field of OTLP itself, such as the trace ID of a record.
 	key  string
 	rank rank
+	// respelled is set if separate has dropped another spelling of the attribute.
+	respelled bool
+	// ref refers to the key of an OTLP attribute.
+	ref nameRef
 }
 
 // rank says which of several attributes with the same clean name keeps that name: the one with the highest rank.
@@ -67,8 +71,8 @@ func compareNames(a, b attribute) int { return strings.Compare(a.name, b.name) }
 type attributeMerger struct{ order []int32 }
 
 // merge fills out with the pairs of both lists, sorted by name. It reports false, having cleared out, if two of them
-// have the same name.
-func (m *attributeMerger) merge(out []model.Pair, sorted, others []attribute) bool {
+// have the same name. It also fills refs, unless that is nil.
+func (m *attributeMerger) merge(out []model.Pair, refs []nameRef, sorted, others []attribute) bool {
 	m.order = m.order[:0]
 	for i := range others {
 		m.order = append(m.order, int32(i))
@@ -88,6 +92,9 @@ func (m *attributeMerger) merge(out []model.Pair, sorted, others []attribute) bo
 			return false
 		}
 		out[i] = model.Pair{Name: next.name, Value: next.value}
+		if refs != nil {
+			refs[i] = next.ref
+		}
 	}
 	return true
 }
@@ -102,12 +109,13 @@ func rename(attrs []attribute) (_ []attribute, allocated int) {
 		taken[attrs[i].name] = true
 	}
 	kept := attrs[:0]
-	var holder attribute
+	holder := &attribute{}
 	for _, a := range attrs {
 		switch {
 		case a.name != holder.name:
-			holder = a
+			holder = &attrs[len(kept)] // The attribute is appended there.
 		case a.value == holder.value && isASCII(a.key):
+			holder.respelled = true
 			continue // It is another spelling of the same attribute, as trace.id is of trace_id.
 		default:
 			sum := sha256.Sum256([]byte(a.key))
@@ -167,7 +175,7 @@ func (c *MetadataCleaner) Clean(meta []model.Pair) []model.Pair {
 	if len(c.attrs) == 0 {
 		return nil
 	}
-	if out := meta[:len(c.attrs)]; c.merger.merge(out, nil, c.attrs) {
+	if out := meta[:len(c.attrs)]; c.merger.merge(out, nil, nil, c.attrs) {
 		return out
 	}
 	attrs, _ := separate(c.attrs)

@@ -59,11 +59,11 @@ type otlpDecoder struct {
 	merger       attributeMerger
 	// separated is the copy of labels or meta that is sorted for one record.
 	separated []attribute
-	// streamOf is the stream of each entry of the resource, byText maps label texts to streams, texts streams to label
-	// texts.
+	// streamOf is the stream of each entry of the resource, byText maps label texts to streams, and streams has
+	// them without their entries.
 	streamOf []int32
 	byText   map[string]int32
-	texts    []string
+	streams  []PushStream
 	// scratch receives the entries of a resource of several streams.
 	counts []int
 	// failed is the error if the memory budget had no room for a name.
@@ -100,13 +100,13 @@ func (d *otlpDecoder) clear() {
 	clear(d.labels[:cap(d.labels)])
 	clear(d.meta[:cap(d.meta)])
 	clear(d.separated[:cap(d.separated)])
-	clear(d.texts[:cap(d.texts)])
+	clear(d.streams[:cap(d.streams)])
 	clear(d.byText)
 }
 
 // emit converts the resource to streams and entries.
 func (d *otlpDecoder) emit() error {
-	d.labels, d.meta, d.streamOf, d.texts = d.labels[:0], d.meta[:0], d.streamOf[:0], d.texts[:0]
+	d.labels, d.meta, d.streamOf, d.streams = d.labels[:0], d.meta[:0], d.streamOf[:0], d.streams[:0]
 	clear(d.byText)
 	first := len(d.r.entries)
 	for i := range d.resource.attrs {
@@ -127,12 +127,12 @@ func (d *otlpDecoder) emit() error {
 		d.field(scopeField, "scope_dropped_attributes_count", d.number(uint64(s.dropped)))
 		shared := int32(-1)
 		for j := range s.records {
-			if err := d.record(&s.records[j], &shared); err != nil {
+			if err := d.record(&s.records[j], int32(i), &shared); err != nil {
 				return err
 			}
 		}
 	}
-	if len(d.texts) > 1 {
+	if len(d.streams) > 1 {
 		if err := d.r.memory.Take(int64(len(d.streamOf)) * entrySize); err != nil {
 			return err
 		}
@@ -163,7 +163,7 @@ func (d *otlpDecoder) place(action limits.OTLPAction, rank rank, path string, a 
 			return
 		}
 		from := len(d.r.text)
-		d.r.text = append(append(append(d.r.text, path...), 0), key...) // A dot would make it equal to a flat key.
+		d.r.text = append(append(append(d.r.text, path...), PathSeparator...), key...)
 		key = str(d.r.text[from:])
 	}
 	if a.value.kind == otlpMap {
@@ -180,8 +180,12 @@ func (d *otlpDecoder) place(action limits.OTLPAction, rank rank, path string, a 
 	if action == limits.OTLPIndexLabel {
 		list = &d.labels
 	}
+	var ref nameRef
+	if ref, d.failed = d.r.addSentName(key, 0); d.failed != nil {
+		return
+	}
 	if *list, d.failed = more(d.r.memory, *list); d.failed == nil {
-		*list = append(*list, attribute{name: cleanName(&d.r.text, key), value: value, key: key, rank: rank})
+		*list = append(*list, attribute{name: cleanName(&d.r.text, key), value: value, key: key, rank: rank, ref: ref})
 	}
 }
 
@@ -225,7 +229,7 @@ func (d *otlpDecoder) separate(attrs []attribute) ([]attribute, error) {
 
 // record converts a record to an entry. shared is the stream of the scope's records that have no labels of their own,
 // -1 if there is none yet.
-func (d *otlpDecoder) record(rec *otlpRecord, shared *int32) error {
+func (d *otlpDecoder) record(rec *otlpRecord, scope int32, shared *int32) error {
 	r := d.r
 	scopeMeta, scopeLabels := len(d.meta), len(d.labels)
 	defer func() { d.meta, d.labels = d.meta[:scopeMeta], d.labels[:scopeLabels] }()
@@ -263,16 +267,27 @@ func (d *otlpDecoder) record(rec *otlpRecord, shared *int32) error {
 		}
 		r.meta = slices.Grow(r.meta, from+n)
 	}
-	if out := r.meta[from : from+len(d.meta)]; d.merger.merge(out, d.meta[:d.resourceMeta], d.meta[d.resourceMeta:]) {
+	names, err := r.newSentNames(len(d.meta))
+	if err != nil {
+		return err
+	}
+	if out := r.meta[from : from+len(d.meta)]; d.merger.merge(out, names.refs, d.meta[:d.resourceMeta], d.meta[d.resourceMeta:]) {
 		r.meta = r.meta[:from+len(out)]
 	} else {
 		meta, err := d.separate(d.meta)
 		if err != nil {
 			return err
 		}
+		if err := names.setSeparated(meta, d.meta); err != nil {
+			return err
+		}
 		r.meta = appendPairs(r.meta, meta)
 	}
-	e.Metadata = r.cutMeta(from)
+	structured := rec.body.kind == otlpMap || rec.body.kind == otlpArray
+	if err := add(r, &r.records, Record{Names: names, Scope: scope, StructuredBody: structured}); err != nil {
+		return err
+	}
+	e.Metadata, e.Record = r.cutMeta(from), &r.records[len(r.records)-1]
 	if err := add(r, &r.entries, e); err != nil {
 		return err
 	}
@@ -302,9 +317,13 @@ func (d *otlpDecoder) assign(shared *int32, hasOwnLabels bool) error {
 	}
 	stream, ok := d.byText[text]
 	if !ok {
-		stream = int32(len(d.texts))
+		stream = int32(len(d.streams))
 		d.byText[text] = stream
-		d.texts = append(d.texts, text)
+		attributes, err := d.r.labelAttributes(set, attrs, d.labels)
+		if err != nil {
+			return err
+		}
+		d.streams = append(d.streams, PushStream{Labels: text, Attributes: attributes})
 	}
 	if !hasOwnLabels {
 		*shared = stream
@@ -316,13 +335,14 @@ func (d *otlpDecoder) assign(shared *int32, hasOwnLabels bool) error {
 // cut groups the entries from first on into streams.
 func (d *otlpDecoder) cut(first int) {
 	r := d.r
-	if len(d.texts) < 2 {
-		for _, text := range d.texts {
-			r.Streams = append(r.Streams, PushStream{Labels: text, Entries: r.cutEntries(first)})
+	if len(d.streams) < 2 {
+		for _, s := range d.streams {
+			s.Entries = r.cutEntries(first)
+			r.Streams = append(r.Streams, s)
 		}
 		return
 	}
-	d.counts = append(d.counts[:0], make([]int, len(d.texts)+1)...)
+	d.counts = append(d.counts[:0], make([]int, len(d.streams)+1)...)
 	for _, s := range d.streamOf {
 		d.counts[s+1]++
 	}
@@ -330,9 +350,10 @@ func (d *otlpDecoder) cut(first int) {
 		d.counts[i] += d.counts[i-1]
 	}
 	grouped := make([]PushEntry, len(d.streamOf))
-	for i, text := range d.texts {
+	for i, s := range d.streams {
 		from, to := d.counts[i], d.counts[i+1]
-		r.Streams = append(r.Streams, PushStream{Labels: text, Entries: grouped[from:to:to]})
+		s.Entries = grouped[from:to:to]
+		r.Streams = append(r.Streams, s)
 	}
 	for i, s := range d.streamOf {
 		grouped[d.counts[s]] = r.entries[first+i]

@@ -29,6 +29,10 @@ type PushRequest struct {
 	meta    []model.Pair
 	text    []byte
 	lost    lostEntries
+	// records, sentNames and nameRefs are the further arenas of OTLP.
+	records   []Record
+	sentNames []sentName
+	nameRefs  []nameRef
 
 	// memory is the memory budget of the request, counted the bytes reserved for arenas.
 	memory  *membudget.Account
@@ -41,6 +45,8 @@ type PushStream struct {
 	// validated yet. Of JSON and OTLP pushes it is in canonical form.
 	Labels  string
 	Entries []PushEntry
+	// Attributes is nil unless the stream came by OTLP.
+	Attributes *LabelAttributes
 }
 
 // PushEntry is one line of a push.
@@ -50,6 +56,8 @@ type PushEntry struct {
 	Line      []byte
 	// Metadata is in the order pushed, names as the client wrote them. After the distributor it is clean and sorted.
 	Metadata []model.Pair
+	// Record is nil unless the entry came by OTLP. Its metadata is then clean and sorted from the start.
+	Record *Record
 }
 
 // Size is the entry's size as limits and metrics count it: the line and the metadata.
@@ -83,6 +91,9 @@ func (r *PushRequest) reset() {
 	clear(r.Streams)
 	clear(r.entries)
 	clear(r.meta)
+	clear(r.records)
+	clear(r.sentNames)
+	r.records, r.sentNames, r.nameRefs = r.records[:0], r.sentNames[:0], r.nameRefs[:0]
 	r.Streams, r.entries, r.meta, r.text = r.Streams[:0], r.entries[:0], r.meta[:0], r.text[:0]
 	r.Refused, r.lost = nil, lostEntries{}
 	r.LostEntries, r.Client = nil, Client{}
@@ -98,7 +109,8 @@ const (
 
 // arenas returns the size of the arenas in bytes.
 func (r *PushRequest) arenas() int64 {
-	return int64(cap(r.text)) + int64(cap(r.Streams))*streamSize + int64(cap(r.entries))*entrySize + int64(cap(r.meta))*pairSize
+	return int64(cap(r.text)) + int64(cap(r.Streams))*streamSize + int64(cap(r.entries))*entrySize + int64(cap(r.meta))*pairSize +
+		int64(cap(r.records))*recordSize + int64(cap(r.sentNames))*sentNameSize + int64(cap(r.nameRefs))*nameRefSize
 }
 
 // setBudget sets the memory budget of the request. Pooled buffers of a larger push are released if they would take much of
