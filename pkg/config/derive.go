@@ -33,6 +33,7 @@ func (d deriver) run() {
 	d.caches()
 	d.indexPaths()
 	d.readOnly()
+	noteGivenLimits(&d.c.Limits.Limits, "limits_config.", d.c.positions.set)
 	if c := d.c; d.isSet("ingester.max_chunk_age") { // a user who sets it means all chunks
 		derive(d, "logstore.small_chunk_age", &c.Logstore.SmallChunkAge, "ingester.max_chunk_age", c.Ingester.MaxChunkAge)
 	}

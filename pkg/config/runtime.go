@@ -193,6 +193,7 @@ func readOverrides(file string, text []byte, defaults limits.Limits, tenants map
 	}
 	add := collect(&d.errs, &positions{file: file, set: d.set})
 	for tenant, l := range out.Overrides {
+		noteGivenLimits(&l.Limits, "overrides."+tenant+".", d.set)
 		tenants[tenant] = l.Limits
 		if len(d.errs) > 0 {
 			continue
@@ -207,6 +208,16 @@ func readOverrides(file string, text []byte, defaults limits.Limits, tenants map
 	}
 	slices.Sort(d.noEffect)
 	return d.noEffect, nil
+}
+
+// noteGivenLimits notes which limits of metadata are among the keys that were set below a prefix.
+func noteGivenLimits(l *limits.Limits, prefix string, set map[string]position) {
+	if _, ok := set[prefix+"max_structured_metadata_size"]; ok {
+		l.MetadataSizeGiven = true
+	}
+	if _, ok := set[prefix+"max_structured_metadata_entries_count"]; ok {
+		l.MetadataCountGiven = true
+	}
 }
 
 // mainFile returns an error if the unknown keys of a runtime file are blocks of the main configuration file.

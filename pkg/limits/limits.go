@@ -130,6 +130,11 @@ type Limits struct {
 	S3SSEKMSKeyID             string `loki:"s3_sse_kms_key_id" tenants:"each"`
 	S3SSEKMSEncryptionContext string `loki:"s3_sse_kms_encryption_context" tenants:"each"`
 
+	// MetadataSizeGiven and MetadataCountGiven say which limits of structured metadata the operator has set. Only these
+	// refuse an OTLP record: above a default, the record is shortened.
+	MetadataSizeGiven  bool `tenants:"each"`
+	MetadataCountGiven bool `tenants:"each"`
+
 	// otlp is OTLPConfig compiled; Overrides sets it.
 	otlp *OTLPRules
 }
