@@ -58,7 +58,7 @@ func (a *App) newUsageReporter() *usage.Reporter {
 func (a *App) ownUsage(q usage.Question, started time.Time) usage.Answer {
 	inventory, failed := a.inventory.Last()
 	answer := usage.Answer{Member: a.ring.Self().ID, ListingFailed: failed}
-	answer.Discards = a.discards.Counts(q.WantsDiscards)
+	answer.Discards = q.Discards(&a.discards)
 	if a.writes() {
 		answer.CountsSince = started
 	}

@@ -40,6 +40,8 @@ const (
 	Retried Outcome = "retried"
 	// Dropped lines were removed on purpose, by an ingest rule.
 	Dropped Outcome = "dropped"
+	// Shortened lines were stored without a part of their metadata. Only that part counts as bytes.
+	Shortened Outcome = "shortened"
 )
 
 // ForStatus returns the outcome of lines that are refused with an HTTP status.
@@ -151,7 +153,8 @@ func (c *Counter) add(key Key, sender Sender, amount Amount) (recent Amount, due
 	s.add(amount, now)
 	s.own += amount.Lines + amount.Pushes
 
-	if c.Log == nil || key.Outcome == Dropped || !c.mayLogLocked(k, s, now) {
+	refused := key.Outcome != Dropped && key.Outcome != Shortened
+	if c.Log == nil || !refused || !c.mayLogLocked(k, s, now) {
 		return Amount{}, false
 	}
 	return s.tally(now).Recent, true

@@ -20,6 +20,8 @@ type Question struct {
 	DiscardsOf []string `json:"discards_of,omitempty"`
 	AllTenants bool     `json:"all_tenants,omitempty"`
 	Disks      bool     `json:"disks,omitempty"`
+	// Shortened asks for the counts of shortened records, too. The page of release 0.9.0 fails on that outcome.
+	Shortened bool `json:"shortened,omitempty"`
 }
 
 // Wants reports whether the question is about a tenant.
@@ -30,6 +32,13 @@ func (q Question) Wants(tenant string) bool {
 // WantsDiscards reports whether the question is about the discards of a tenant.
 func (q Question) WantsDiscards(tenant string) bool {
 	return q.Wants(tenant) || slices.Contains(q.DiscardsOf, tenant)
+}
+
+// Discards returns the counts that the question asks for.
+func (q Question) Discards(counter *discards.Counter) []discards.Count {
+	return slices.DeleteFunc(counter.Counts(q.WantsDiscards), func(c discards.Count) bool {
+		return c.Outcome == discards.Shortened && !q.Shortened
+	})
 }
 
 // Answer has the figures in the memory of one member.
@@ -62,6 +71,7 @@ type Discard struct {
 func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) []discards.Count {
 	report.DiscardsSince = time.Now().Add(-discards.Window)
 	var counts []discards.Count
+	q.Shortened = true
 	for _, a := range r.Ask(ctx, q) {
 		if a.Err != nil {
 			report.Unreachable = append(report.Unreachable, a.Member)
@@ -82,7 +92,7 @@ func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) [
 	return counts
 }
 
-var worstFirst = []discards.Outcome{discards.Lost, discards.Retried, discards.Dropped}
+var worstFirst = []discards.Outcome{discards.Lost, discards.Retried, discards.Shortened, discards.Dropped}
 
 // merge adds up the counts of equal keys.
 func (r *Reporter) merge(counts []discards.Count) []Discard {
