@@ -66,6 +66,15 @@ func (c *validator) discardRefused(info *streamInfo) {
 	c.refused = c.refused[:0]
 }
 
+// discardUnread counts the parts of the request that could not be decoded. It names their streams, so it must run after
+// labels have been masked.
+func (c *validator) discardUnread(req *wire.PushRequest) {
+	for i := range req.Refused {
+		r := &req.Refused[i]
+		c.discard(r.Reason, statusBadRequest, c.unreadParts(req, r)...)
+	}
+}
+
 // unreadParts splits what could not be decoded into the entries whose stream is known, and the rest.
 func (c *validator) unreadParts(req *wire.PushRequest, r *wire.Refused) []part {
 	parts := []part{{lines: r.Lines, bytes: r.Bytes}}

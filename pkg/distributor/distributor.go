@@ -187,8 +187,14 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 	c.infos, c.fields = d.find(t, lim, req.Streams, c.infos, now)
 	c.unread(req)
 	for i := range req.Streams {
-		c.stream(c.infos[i], req.Streams[i].Entries)
+		s := &req.Streams[i]
+		if masked := c.bindRules(s, c.infos[i]); masked != nil {
+			c.infos[i] = d.parse(t.id, d.labelRules(t, lim), string(wire.AppendLabels(nil, masked)))
+		}
+		c.stream(c.infos[i], s.Entries)
+		c.streamRules.Release()
 	}
+	c.discardUnread(req)
 	span.Int("logstore.streams", int64(len(req.Streams)))
 	span.Int("logstore.lines", int64(c.lines))
 	span.Int("logstore.bytes", int64(c.bytes))
@@ -211,7 +217,8 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 const maxPooledMeta = 1 << 18
 
 func (d *Distributor) putValidator(c *validator) {
-	if cap(c.meta) <= maxPooledMeta {
+	c.shortened, c.cuts = nil, nil
+	if cap(c.meta) <= maxPooledMeta && cap(c.records) <= maxPooledMeta {
 		d.validators.Put(c)
 	}
 }
@@ -264,6 +271,9 @@ func (d *Distributor) write(ctx context.Context, t *tenantState, c *validator) e
 			c.remember(unavailableReason(err), discards.Retried, c.kept...)
 		}
 		return ingesterError(ctx, err)
+	}
+	if stored > 0 {
+		c.countShortened()
 	}
 	return c.rejections.answer(max(0, stored))
 }

@@ -5,6 +5,9 @@
 // The ingest rules (package ingestrules) see each entry of a valid stream first. An entry that they drop is not counted,
 // refused or charged to any limit.
 //
+// Each OTLP record is an event of its own. Equal ones get different timestamps (equal_records.go), and one above the
+// default limits of metadata is shortened (shorten.go). Loki's push has neither.
+//
 // Terms:
 //
 //   - stream info: what is derived from a label set. It is cached by the text that the client wrote, so the labels of a
@@ -37,7 +40,7 @@
 //
 // Push modifies its request: it sorts metadata, truncates long lines and removes refused entries. The caller must not
 // release or read the request before Push returns. The hot path takes one read lock per request and allocates no memory
-// per entry, unless a rule masks the entry.
+// per entry, unless a rule masks the entry, or it is shortened.
 //
 // The locks of the tenants and of the cache of streams are never held together. No lock is held while an ingester is called
 // for a push. hintStore.working is held during a replay, and is taken before hintStore.complete, which is held while a

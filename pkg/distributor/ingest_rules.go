@@ -2,11 +2,39 @@ package distributor
 
 import (
 	"regexp"
+	"slices"
 
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/truncate"
 	"logstore/pkg/ingestrules"
 	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
 )
+
+// bindRules selects the ingest rules of a stream, by its labels as they were sent. If the rules mask attributes among
+// these labels, it returns the labels to store.
+func (c *validator) bindRules(s *wire.PushStream, info *streamInfo) (masked []labels.Label) {
+	if c.rules == nil {
+		return nil
+	}
+	sent, hash := info.labels, info.hash
+	if s.Attributes != nil && info.reason != "" {
+		// The info of an invalid stream has no labels. But its refusal quotes them, and a mask may make them valid.
+		set := discoverServiceName(slices.Clone(s.Attributes.Labels), c.limits.DiscoverServiceName)
+		for i, l := range set {
+			set[i].Name = truncate.Prefix(l.Name, model.MaxLabelText)
+			set[i].Value = truncate.Prefix(l.Value, model.MaxLabelText)
+		}
+		sent = labels.New(set...)
+		hash = labels.StableHash(sent)
+	}
+	c.streamRules.Bind(c.rules, c.tenant, sent, hash, &c.completer)
+	if s.Attributes == nil {
+		return nil
+	}
+	return c.streamRules.MaskLabels(s.Attributes)
+}
 
 // completer is the ingestrules.Completer for the stream that a validator is validating.
 type completer struct {

@@ -10,17 +10,19 @@ import (
 const seeLimit = "Please see `limits_config.%s` or contact your Loki administrator to increase it"
 
 // metadata validates the structured metadata of an entry, normalizes its names and sorts it by them. It reports whether
-// the entry is valid.
-func (c *validator) metadata(info *streamInfo, e *wire.PushEntry) bool {
+// the entry is valid. size is the size of the metadata.
+func (c *validator) metadata(info *streamInfo, e *wire.PushEntry, size int) bool {
 	lim := c.limits
-	c.metadataBytes += e.Size() - len(e.Line)
+	c.metadataBytes += size
 	if !lim.AllowStructuredMetadata {
 		c.refuse(e, reasonMetadataForbidden, func() string {
 			return fmt.Sprintf("stream '%s' includes structured metadata, but this feature is disallowed. Please see `limits_config.allow_structured_metadata` or contact your Loki administrator to enable it", truncate.Short(info.text))
 		})
 		return false
 	}
-	if size := e.Size() - len(e.Line); lim.MaxStructuredMetadataSize > 0 && size > lim.MaxStructuredMetadataSize {
+	// An OTLP record is refused only for a limit that the operator has set.
+	sizeRefuses := e.Record == nil || lim.MetadataSizeGiven
+	if sizeRefuses && lim.MaxStructuredMetadataSize > 0 && size > lim.MaxStructuredMetadataSize {
 		c.refuse(e, reasonMetadataTooLarge, func() string {
 			return fmt.Sprintf("stream '%s' has structured metadata too large: '%d' bytes, limit: '%d' bytes. "+seeLimit, truncate.Short(info.text), size, lim.MaxStructuredMetadataSize, "max_structured_metadata_size")
 		})
@@ -32,6 +34,8 @@ func (c *validator) metadata(info *streamInfo, e *wire.PushEntry) bool {
 		})
 		return false
 	}
-	e.Metadata = c.cleaner.Clean(e.Metadata)
+	if e.Record == nil {
+		e.Metadata = c.cleaner.Clean(e.Metadata)
+	}
 	return true
 }

@@ -39,6 +39,9 @@ func TestOTLP(t *testing.T) {
 		l.OTLPConfig.SeverityTextAsLabel = true
 	}, 204, "", `{kind="k", severity_text="Warn", team="red"}`, "host_name=own,keep=2,severity_number=13,severity_text=Warn")
 	f(func(l *limits.Limits) { discover(l); l.IngestionRateMB, l.IngestionBurstSizeMB = 1e-4, 1e-5 }, 429, "ingestion rate limit exceeded for user u", "", "")
-	f(func(l *limits.Limits) { discover(l); l.MaxStructuredMetadataEntriesCount = 5 }, 400, "has too many structured metadata labels: '8', limit: '5'", "", "")
+	f(func(l *limits.Limits) {
+		discover(l)
+		l.MaxStructuredMetadataEntriesCount, l.MetadataCountGiven = 5, true
+	}, 400, "has too many structured metadata labels: '8', limit: '5'", "", "")
 	require.Equal(t, 1, strings.Count(otlpLogs, "timeUnixNano"))
 }

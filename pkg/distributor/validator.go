@@ -52,6 +52,11 @@ type validator struct {
 	// meta is the arena for metadata that had to be completed.
 	meta    []model.Pair
 	cleaner wire.MetadataCleaner
+	// records is the scratch space of separateScope.
+	records []timedRecord
+	// shortened counts the OTLP records that were made to fit the limits. cuts is nil until there is one.
+	shortened []shortenedPart
+	cuts      cutCache
 }
 
 const noOldest = -1 << 63
@@ -88,7 +93,6 @@ func (c *validator) unread(req *wire.PushRequest) {
 		if c.rules.Masks(c.tenant) {
 			p.text = withoutExcerpts(p.text)
 		}
-		c.discard(r.Reason, statusBadRequest, c.unreadParts(req, r)...)
 	}
 }
 
@@ -114,9 +118,11 @@ func (c *validator) stream(info *streamInfo, entries []wire.PushEntry) {
 		return
 	}
 	before := c.keptBytes
-	kept := c.entries(info, entries)
-	if c.limits.IncrementDuplicateTimestamp {
-		moveDuplicates(kept)
+	var kept []wire.PushEntry
+	if entries[0].Record != nil {
+		kept = c.otlpEntries(info, entries)
+	} else {
+		kept = c.entries(info, entries)
 	}
 	if len(kept) == 0 {
 		return
@@ -153,8 +159,7 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 	c.lines += len(entries)
 	before := c.keptBytes
 	c.completer = completer{validator: c, info: info}
-	hasRules := c.streamRules.Bind(c.rules, c.tenant, info.labels, info.hash, &c.completer)
-	defer c.streamRules.Release()
+	hasRules := c.streamRules.HasRules()
 	dropped, droppedBytes := 0, 0
 	for i := range entries {
 		e := &entries[i]
@@ -181,7 +186,10 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 		}
 		if len(e.Metadata) > 0 {
 			size = e.Size()
-			if !c.metadata(info, e) {
+			if e.Record != nil && c.shorten(info, e, size) {
+				size, completed = e.Size(), nil
+				c.metadataBytes += size - len(e.Line)
+			} else if !c.metadata(info, e, size-len(e.Line)) {
 				continue
 			}
 		}
@@ -208,6 +216,9 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 	c.discardRefused(info)
 	c.keptLines += kept
 	c.bytes += c.keptBytes - before
+	if lim.IncrementDuplicateTimestamp {
+		moveDuplicates(entries[:kept])
+	}
 	return entries[:kept:kept]
 }
 

@@ -30,11 +30,15 @@ func (c *collisions) offset(timestamp int64, pushed, masked uint64) int64 {
 	if offset, retried := c.getLocked(pushedKey); retried {
 		return offset
 	}
-	offset, taken := c.getLocked(maskedKey(0))
-	for taken {
-		if _, taken = c.getLocked(maskedKey(offset)); taken {
-			offset++
-		}
+	var offset int64
+	for step, taken := c.getLocked(maskedKey(0)); taken; step, taken = c.getLocked(maskedKey(offset)) {
+		offset += step
+	}
+	// Equal OTLP records take long runs of nanoseconds. Path compression spares the next entry the same walk.
+	for at := int64(0); at < offset; {
+		step, _ := c.getLocked(maskedKey(at))
+		c.recent[maskedKey(at)] = offset + 1 - at
+		at += step
 	}
 	if len(c.recent) >= collisionGeneration {
 		c.older, c.recent = c.recent, make(map[uint64]int64, collisionGeneration)

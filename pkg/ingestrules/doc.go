@@ -16,5 +16,8 @@
 // never changed, since the entries of an OTLP push share them. Entries that masks have made equal get different
 // timestamps, because the store keeps only one of equal entries (collisions.go).
 //
+// The expression also searches attributes as name=value, under each name that they were sent or are stored with
+// (names.go). That alone can mask an OTLP attribute that has become a label (labels.go).
+//
 // Locks: collisions.mu is an innermost lock. A reload swaps one pointer.
 package ingestrules

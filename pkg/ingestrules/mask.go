@@ -6,6 +6,8 @@ import (
 
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/push/wire"
 )
 
 // Masked replaces each secret.
@@ -78,19 +80,36 @@ func (m *masker) findsNothing(v verdict) bool {
 
 // scratch is the memory that a masker reuses from text to text.
 type scratch struct {
-	spans   []span
-	pair    []byte
-	decoder decoder
+	spans     []span
+	pair      []byte
+	names     []string
+	cleanName []byte
+	pairs     pairCache
+	decoder   decoder
 }
 
-// mask returns a masked copy of a line, or of the value of the metadata with a name, and the number of bytes that it
-// has replaced. If that number is 0, it returns the text itself.
-func (m *masker) mask(text []byte, name string, known verdict, buf *scratch) (masked []byte, replaced int) {
-	spans := m.find(buf.spans[:0], text, known, &buf.decoder)
-	if m.expression != nil && name != "" {
-		buf.pair = append(append(append(buf.pair[:0], name...), '='), text...)
-		spans = m.expression.findInPair(spans, buf.pair, len(name)+1)
+// maskLine returns a masked copy of the line of an entry, and the number of bytes that it has replaced.
+func (m *masker) maskLine(e *wire.PushEntry, known verdict, buf *scratch) (masked []byte, replaced int) {
+	spans := m.find(buf.spans[:0], e.Line, known, &buf.decoder)
+	if m.expression != nil && e.Record != nil && e.Record.StructuredBody {
+		doc := newDocument(e.Line)
+		spans = m.expression.findInJSON(spans, &doc, "", buf)
 	}
+	return buf.replace(e.Line, spans)
+}
+
+// maskValue does the same for the value of metadata, which may have been sent under other names.
+func (m *masker) maskValue(pair model.Pair, sent []string, buf *scratch) (masked []byte, replaced int) {
+	value := bytesOf(pair.Value)
+	spans := m.find(buf.spans[:0], value, 0, &buf.decoder)
+	if m.expression != nil {
+		spans = m.expression.findNamed(spans, value, pair.Name, sent, buf)
+	}
+	return buf.replace(value, spans)
+}
+
+// replace masks the secrets that were found in a text. If it replaces no bytes, it returns the text itself.
+func (buf *scratch) replace(text []byte, spans []span) (masked []byte, replaced int) {
 	if len(spans) == 0 {
 		return text, 0
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
+	"logstore/pkg/push/wire"
 )
 
 // maskerOf returns a function that masks a line by an expression, if that is not empty, and by detectors.
@@ -26,7 +27,7 @@ func maskerOf(t testing.TB, expr string, detect ...string) func(string) string {
 	require.Empty(t, mistakes)
 	var buf scratch
 	return func(line string) string {
-		masked, _ := set.rules[0].masker.mask([]byte(line), "", 0, &buf)
+		masked, _ := set.rules[0].masker.maskLine(&wire.PushEntry{Line: []byte(line)}, 0, &buf)
 		return string(masked)
 	}
 }

@@ -25,8 +25,12 @@ type Stream struct {
 	labels     labels.Labels
 	completer  Completer
 	collisions *collisions
-	// hash identifies the tenant and the stream.
-	hash    uint64
+	tenantHash uint64
+	// hash identifies the tenant and the stream as it was pushed. storedHash differs from it if labels were masked.
+	hash       uint64
+	storedHash uint64
+	// masked is set once an entry has been masked.
+	masked  bool
 	screen  screen
 	scratch scratch
 }
@@ -36,23 +40,16 @@ type boundRule struct {
 	*rule
 	// labelFilters is created for the first entry that passes the line filters, if the rule has filters on metadata.
 	labelFilters *pipeline.Stream
-	// recent has the last metadata at each position. Entries often repeat it, as they do OTLP's resource attributes.
-	recent []maskedPair
-	lines  int
-	bytes  int
+	// labelBytes is the number of bytes that the rule has replaced in the labels.
+	labelBytes int
+	lines      int
+	bytes      int
 }
 
-// maskedPair is a pair of metadata, its masked value, and the number of bytes that were replaced.
-type maskedPair struct {
-	model.Pair
-	masked   string
-	replaced int
-}
-
-// Bind selects the rules for a stream, whose labels have the stable hash. It reports whether there are any.
-func (s *Stream) Bind(set *Set, tenantID string, stream labels.Labels, hash uint64, completer Completer) bool {
+// Bind selects the rules for a stream, whose labels have the stable hash.
+func (s *Stream) Bind(set *Set, tenantID string, stream labels.Labels, hash uint64, completer Completer) {
 	if set == nil {
-		return false
+		return
 	}
 	for _, r := range set.rules {
 		if r.selects(tenantID, stream) {
@@ -60,9 +57,16 @@ func (s *Stream) Bind(set *Set, tenantID string, stream labels.Labels, hash uint
 		}
 	}
 	s.labels, s.completer, s.collisions = stream, completer, set.collisions
-	s.hash = mix(xxhash.Sum64String(tenantID), hash)
-	return len(s.rules) > 0
+	s.tenantHash = xxhash.Sum64String(tenantID)
+	s.hash = mix(s.tenantHash, hash)
+	s.storedHash = s.hash
 }
+
+// HasRules reports whether a rule selects the stream.
+func (s *Stream) HasRules() bool { return len(s.rules) > 0 }
+
+// Masked reports whether Apply has masked an entry of the stream.
+func (s *Stream) Masked() bool { return s.masked }
 
 // Release adds the counts of the stream to the totals of the rules, and forgets all that belongs to the push.
 func (s *Stream) Release() {
@@ -73,7 +77,9 @@ func (s *Stream) Release() {
 		}
 	}
 	clear(s.rules)
-	s.rules = s.rules[:0]
+	s.rules, s.masked = s.rules[:0], false
+	s.scratch.names = nil
+	s.scratch.pairs.reset()
 	s.screen.reset()
 	s.scratch.decoder.forget()
 }
@@ -83,11 +89,16 @@ func (s *Stream) Release() {
 // If a rule has needed the Completer's metadata for the entry as it is now, Apply returns that metadata, too.
 func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.Pair, kept bool) {
 	e := &entries[index]
-	pushed, masked := *e, false
+	pushed, masked := *e, s.storedHash != s.hash
 	verdicts := s.screen.verdictsOf(s.rules, entries, index)
 	for i, known := range verdicts {
 		r := &s.rules[i]
-		if known == failsFilters || r.masker != nil && len(e.Metadata) == 0 && r.masker.findsNothing(known) {
+		if r.labelBytes > 0 {
+			r.lines++
+			r.bytes += r.labelBytes
+		}
+		hasNames := len(e.Metadata) > 0 || e.Record != nil
+		if known == failsFilters || r.masker != nil && !hasNames && r.masker.findsNothing(known) {
 			continue
 		}
 		if known != passesFilters && !r.filters.MatchLine(nil, e.Line, e.Metadata...) {
@@ -119,37 +130,38 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 		}
 	}
 	if masked {
-		e.Timestamp += s.collisions.offset(e.Timestamp, mix(s.hash, hashEntry(&pushed)), mix(s.hash, hashEntry(e)))
+		before, after := mix(s.hash, hashEntry(&pushed)), mix(s.storedHash, hashEntry(e))
+		e.Timestamp += s.collisions.offset(e.Timestamp, before, after)
+		s.masked = true
 	}
 	return completed, true
 }
 
 // mask masks the line and the values of the metadata, and reports whether it has changed the entry.
 func (r *boundRule) mask(e *wire.PushEntry, known verdict, buf *scratch) bool {
-	line, replaced := r.masker.mask(e.Line, "", known, buf)
+	line, replaced := r.masker.maskLine(e, known, buf)
 	metadata, shared := e.Metadata, true
 	for i, pair := range e.Metadata {
-		if i == len(r.recent) {
-			r.recent = append(r.recent, maskedPair{})
+		buf.names = buf.names[:0]
+		if e.Record != nil && r.masker.expression != nil {
+			buf.names = e.Record.Names.Append(buf.names, i)
 		}
-		last := &r.recent[i]
-		if last.Pair != pair {
-			value, n := r.masker.mask(bytesOf(pair.Value), pair.Name, 0, buf)
-			*last = maskedPair{Pair: pair, masked: stringOf(value), replaced: n}
-		}
-		if last.replaced == 0 {
+		value, n := buf.pairs.mask(r.rule, pair, buf.names, buf)
+		if n == 0 {
 			continue
 		}
 		if shared {
 			metadata, shared = slices.Clone(metadata), false
 		}
-		metadata[i].Value = last.masked
-		replaced += last.replaced
+		metadata[i].Value = value
+		replaced += n
 	}
 	if replaced == 0 {
 		return false
 	}
-	r.lines++
+	if r.labelBytes == 0 { // Otherwise Apply has counted the entry.
+		r.lines++
+	}
 	r.bytes += replaced
 	if !r.DryRun {
 		e.Line, e.Metadata = line, metadata

@@ -2,7 +2,9 @@ package chunk
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -32,6 +34,28 @@ func AppendIdentity(dst, line []byte, metadata []model.Pair) []byte {
 		}
 	}
 	return dst
+}
+
+// CompareIdentity orders two entries of one stream and timestamp. It returns 0 exactly if they are the same entry. The
+// metadata is sorted by name.
+func CompareIdentity(lineA []byte, a []model.Pair, lineB []byte, b []model.Pair) int {
+	if order := bytes.Compare(lineA, lineB); order != 0 {
+		return order
+	}
+	for {
+		switch {
+		case len(a) > 0 && len(b) > 0 && a[0] == b[0]:
+			a, b = a[1:], b[1:]
+		case len(a) > 0 && !identifies(a[0]):
+			a = a[1:]
+		case len(b) > 0 && !identifies(b[0]):
+			b = b[1:]
+		case len(a) == 0 || len(b) == 0:
+			return len(a) - len(b)
+		default:
+			return cmp.Or(strings.Compare(a[0].Name, b[0].Name), strings.Compare(a[0].Value, b[0].Value))
+		}
+	}
 }
 
 // fewEqual is how many entries with the same timestamp are compared pairwise; if there are more, a map is used.
