@@ -159,6 +159,11 @@ var (
 func exported(s *store) (metrics, labels []string) {
 	s.t.Helper()
 	_, text := s.get(caller{user: prometheus}, "/metrics")
+	return exportedIn(text, selectingLabel)
+}
+
+// exportedIn is exported for the text of /metrics, and the labels that a pattern finds.
+func exportedIn(text string, label *regexp.Regexp) (metrics, labels []string) {
 	for line := range strings.Lines(text) {
 		if m := metricType.FindStringSubmatch(line); m != nil {
 			metrics = append(metrics, m[1])
@@ -167,7 +172,7 @@ func exported(s *store) (metrics, labels []string) {
 		if strings.HasPrefix(name, "#") || strings.HasSuffix(name, "_bucket") || strings.HasSuffix(name, "_sum") {
 			continue
 		}
-		for _, m := range selectingLabel.FindAllStringSubmatch(line, -1) {
+		for _, m := range label.FindAllStringSubmatch(line, -1) {
 			labels = append(labels, name+" "+m[1])
 		}
 	}
