@@ -156,6 +156,9 @@ func (i *Ingester) LabelValues(ctx context.Context, name string, sel logql.Selec
 	if err != nil {
 		return nil, err
 	}
+	if sel.WholeDays {
+		sel.Interval = sel.Days()
+	}
 	values := map[string]struct{}{}
 	for _, s := range found {
 		v := s.value(name)

@@ -2,6 +2,7 @@ package logql
 
 import (
 	"context"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -25,11 +26,19 @@ type Selection struct {
 	Stages []syntax.Stage
 	// WholeBlocks is set if the query samples blocks. A source then leaves out no entries of the chunks that it returns.
 	WholeBlocks bool
+	// WholeDays makes LabelValues count the unflushed streams of the interval's whole days, as an index of
+	// boltdb-shipper will count them after their flush.
+	WholeDays bool
 	// Share has the streams that the query wants. A source may return others, too.
 	Share *Share
 	// Held, if it is set, reports whether the caller holds a replica of the chunk with a digest (package rpc). A source
 	// may leave out such chunks. It is not called concurrently.
 	Held func(digest uint64) bool
+}
+
+// Days returns the whole days of the interval.
+func (s *Selection) Days() model.Interval {
+	return model.Covering(s.Interval.Start, max(s.Interval.Start, s.Interval.End-1), 24*time.Hour)
 }
 
 // Queryable is data that a query can read. The context carries the tenant (package tenant).

@@ -169,6 +169,10 @@ func (w *world) spreadData(rnd *rand.Rand, id string, begin, end int64, n int) {
 		if rnd.IntN(3) == 0 {
 			e.Metadata = []model.Pair{{Name: "trace", Value: fmt.Sprint("t", rnd.IntN(4))}}
 		}
+		if i%8 == 0 { // The entry has another stream, but the same series.
+			e.Metadata = slices.Insert(e.Metadata, 0, model.Pair{Name: "pod", Value: l.Get("pod")})
+			l = labels.NewBuilder(l).Del("pod").Labels()
+		}
 		for range 1 + rnd.IntN(2) {
 			w.logs[id].Add(l, e)
 		}

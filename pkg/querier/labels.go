@@ -70,7 +70,7 @@ func (q *Querier) LabelValues(ctx context.Context, name string, r LabelRequest) 
 }
 
 func (q *Querier) labelList(ctx context.Context, r LabelRequest, what string, list func(context.Context, logql.Queryable, logql.Selection) ([]string, error)) (all []string, err error) {
-	// In a lookup of labels, a matcher requires its label even if it accepts the empty string.
+	// An index answers faster without matchers.
 	r.Matchers = slices.DeleteFunc(slices.Clone(r.Matchers), syntax.IsAllStreams)
 	err = q.ask(ctx, "labels", &r, func(ctx context.Context, src logql.Queryable) error {
 		from, err := q.cachedRequest(ctx, q.deps.Caches.Labels, what, matchersText(r.Matchers))

@@ -12,7 +12,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/membudget"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -31,32 +30,40 @@ const (
 
 var errManyValues = fmt.Errorf("the structured metadata has more than %d values of this name", maxMetadataValues)
 
-// LabelOrMetadataValues is LabelValues if a selected stream has the label. Otherwise it returns the values of the
-// structured metadata of that name, sorted. It finds these by queries, so label policies, delete requests, the limits
-// of cost and the caches of results apply. If a limit ends the search, the values so far come with a warning.
-func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r LabelRequest) ([]string, error) {
-	values, err := q.LabelValues(ctx, name, r)
-	if err != nil || len(values) > 0 || r.Interval.Empty() {
-		return values, err
+// metadataValues returns the values of the structured metadata of a name in the selected streams without that label,
+// sorted. It finds these by queries, so label policies, delete requests, the limits of cost and the caches of results
+// apply. If a limit ends the search, the values so far come with a warning.
+func (q *Querier) metadataValues(ctx context.Context, ids []string, name string, r LabelRequest) ([]string, error) {
+	var values []string
+	search := func(ctx context.Context, _ *runningQuery) error {
+		s := newMetadataSearch(q, name, r.Matchers, membudget.Of(ctx))
+		err := s.run(ctx, r.Interval)
+		switch limit := exceededCostLimit(err); {
+		case errors.Is(err, errManyValues):
+			Warn(ctx, fmt.Sprintf(partialValues, err))
+		case limit != "":
+			Warn(ctx, fmt.Sprintf(partialValues, "the search in structured metadata has reached "+limit))
+		case err != nil:
+			return err
+		}
+		values = slices.Sorted(maps.Keys(s.values))
+		return nil
 	}
-	// Grafana asks for __stream_shard__ before its queries, which must stay a lookup in the index.
-	if strings.HasPrefix(name, "__") || !canFilterBy(name) {
-		return nil, nil
-	}
+	err := q.attend(WithInternalQueries(ctx, ""), ids, runningOf("labels", r.Matchers, r.Interval), search)
+	return values, err
+}
 
-	ctx, memory, leave := q.deps.Memory.Enter(WithInternalQueries(ctx, ""))
-	defer leave()
-	s := newMetadataSearch(q, name, r.Matchers, memory)
-	err = q.WithTimeout(ctx, func(ctx context.Context) error { return s.run(ctx, r.Interval) })
-	switch limit := exceededCostLimit(err); {
-	case errors.Is(err, errManyValues):
-		Warn(ctx, fmt.Sprintf(partialValues, err))
-	case limit != "":
-		Warn(ctx, fmt.Sprintf(partialValues, "the search in structured metadata has reached "+limit))
-	case err != nil:
-		return nil, err
+// linesWithMetadata returns a query for the lines that have a name as structured metadata, and not as a stream label.
+// The name must pass canFilterBy.
+func linesWithMetadata(matchers []*labels.Matcher, name string) *syntax.LogQuery {
+	if len(matchers) == 0 {
+		matchers = []*labels.Matcher{syntax.AllStreams()}
 	}
-	return slices.Sorted(maps.Keys(s.values)), completeness.Refusal(ctx)
+	hasValue := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, name, "")}
+	return &syntax.LogQuery{
+		Matchers: append(slices.Clip(matchers), labels.MustNewMatcher(labels.MatchEqual, name, "")),
+		Stages:   []syntax.Stage{&syntax.LabelFilterStage{Filter: hasValue}},
+	}
 }
 
 // canFilterBy reports whether LogQL can name a label in a filter. It cannot name "a-b", or a stage such as "json".
@@ -84,15 +91,10 @@ type metadataSearch struct {
 }
 
 func newMetadataSearch(q *Querier, name string, matchers []*labels.Matcher, memory *membudget.Account) *metadataSearch {
-	if len(matchers) == 0 {
-		matchers = []*labels.Matcher{syntax.AllStreams()}
-	}
-	hasValue := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, name, "")}
-	stages := []syntax.Stage{&syntax.LabelFilterStage{Filter: hasValue}}
 	return &metadataSearch{
 		q:      q,
 		name:   name,
-		query:  &syntax.LogQuery{Matchers: matchers, Stages: stages},
+		query:  linesWithMetadata(matchers, name),
 		memory: memory,
 		values: map[string]struct{}{},
 	}

@@ -134,3 +134,26 @@ func TestValuesOfMetadataAreBounded(t *testing.T) {
 	require.Len(t, warnings, 1)
 	require.Contains(t, warnings[0], "the limit of bytes")
 }
+
+// TestNoSearchWhereNoMetadataCanExist has a period of v13 from second 100 on.
+func TestNoSearchWhereNoMetadataCanExist(t *testing.T) {
+	for _, allowed := range []bool{false, true} {
+		src := &selectionCounter{Queryable: enginetest.New(halfDescribed)}
+		src.addWithMetadata("a", 50*second)
+		src.addWithMetadata("a", 150*second, "pod", "p")
+		f := newFront(t, nil)
+		f.use(t, func(l *limits.Limits, c *querier.Config, _ *querier.Deps) {
+			l.AllowStructuredMetadata, c.BeforeV13 = allowed, model.Intervals{{End: 100 * second}}
+		}, src)
+
+		before := src.selections.Load()
+		valuesOf(t, f.q, "pod", `{app="a"}`, 0, 100*second)
+		require.Equal(t, allowed, src.selections.Load() > before)
+
+		values, _ := valuesOf(t, f.q, "pod", `{app="a"}`, 0, 200*second)
+		require.Equal(t, []string{"p"}, values)
+		if !allowed {
+			require.Equal(t, 100*second, src.lastStart.Load())
+		}
+	}
+}

@@ -41,7 +41,7 @@ func againstPlain(t *testing.T, seed uint64) (queries int) {
 	})
 	const span = 3 * time.Hour
 	begin := w.now.Add(-span).UnixNano()
-	entries := r.Entries(200+r.IntN(300), begin, span)
+	entries := r.MoveLabels(r.Entries(200+r.IntN(300), begin, span))
 	write := func(list []refeval.Entry) {
 		for i := range list {
 			w.logs["t"].Add(list[i].Stream, list[i].Entry)

@@ -69,6 +69,8 @@ type Config struct {
 	LogRules bool
 	// BeforeV13 are the periods whose schema has no structured metadata.
 	BeforeV13 model.Intervals
+	// OnBoltDB are the periods whose index lists the values of labels by whole days.
+	OnBoltDB model.Intervals
 }
 
 // DefaultConfig holds Loki's defaults.
@@ -223,6 +225,12 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 		res, err = begin(ctx).evaluate(req)
 		return err
 	})
+	if errors.Is(err, engine.ErrMaxMemory) && r != nil && r.mayReduce.Load() {
+		err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
+			res, err = begin(ctx).evaluateReduced(req)
+			return err
+		})
+	}
 	if refusal := err; exceededCostLimit(refusal) != "" && namesService(query.Expr) {
 		err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
 			res, err = begin(ctx).evaluateOwnStreams(req, refusal)

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
@@ -21,6 +22,8 @@ type division struct {
 	shards int
 	// held is nil unless the members that hold unflushed lines evaluate them.
 	held shares
+	// listed, if it is set, has the streams of each shard. It excludes held.
+	listed []logql.Share
 }
 
 // parts returns the number of parts.
@@ -33,7 +36,7 @@ func (d division) shardsEach() int { return (d.shards-1)/max(1, len(d.held)) + 1
 // It finds the shares itself.
 func (r *request) execSharded(ctx context.Context, p engine.MetricRequest, cut division) (engine.Result, error) {
 	expr, _ := p.Expr.(syntax.SampleExpr)
-	subexprs := engine.Subexprs(expr)
+	subexprs := r.subexprsOf(expr)
 	if !shardable(expr) {
 		if !slices.ContainsFunc(subexprs, r.sendsSamples) {
 			return r.execShard(ctx, p, cut.timePart, r.engine)
@@ -98,6 +101,15 @@ func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.M
 	} // else the first series of the result are among the first ones of each part
 	p.Expr, p.Text, p.Rests = l.Expr, "", l.Combine == engine.CombineSum
 	p.Counts = l.Combine == engine.CombineAverage
+	if l.Reduced != nil {
+		r.mayReduce.Store(true)
+	}
+	if l.WholeSeries != nil && cut.parts() > 1 {
+		var err error
+		if cut, err = r.withWholeSeries(ctx, l.WholeSeries, p, cut); err != nil {
+			return nil, nil, err
+		}
+	}
 	parts := make([]engine.Matrix, cut.parts())
 	if len(parts) > 1 {
 		p.Checkpoint = nil // All parts must have the same steps.

@@ -69,13 +69,16 @@ func (r *request) execParts(
 	eg, ctx := errgroup.WithContext(ctx)
 	for n := range cut.parts() {
 		eg.Go(func() (err error) {
-			part := p.Common()
-			if shards > 1 {
+			part, timePart := p.Common(), cut.timePart
+			if cut.listed != nil {
+				part.Share = &cut.listed[n]
+				timePart += uint64(n) // Each part gets another home.
+			} else if shards > 1 {
 				part.ShardIndex, part.ShardCount = uint64(n%shards), uint64(shards)
 			}
 			var res engine.Result
 			if cut.held == nil {
-				res, err = r.execShard(ctx, p.With(part), cut.timePart, lim)
+				res, err = r.execShard(ctx, p.With(part), timePart, lim)
 			} else {
 				holder := holders[n/shards]
 				part.Share = cut.held[holder]

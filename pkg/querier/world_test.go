@@ -54,6 +54,24 @@ func (l tenantLogs) Select(ctx context.Context, sel logql.Selection) ([]logql.St
 	return l.of[id].Select(ctx, sel)
 }
 
+// LabelNames implements logql.Queryable.
+func (l tenantLogs) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
+	id, err := tenant.ID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return l.of[id].LabelNames(ctx, sel)
+}
+
+// Series implements logql.Queryable.
+func (l tenantLogs) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
+	id, err := tenant.ID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return l.of[id].Series(ctx, sel)
+}
+
 // newWorld returns a world with a number of other members that run parts.
 func newWorld(t testing.TB, members int, change func(*limits.Limits, *querier.Config, *querier.Deps)) *world {
 	t.Helper()

@@ -436,6 +436,11 @@ func (s scope) LabelNames(ctx context.Context, tenant string, sel logql.Selectio
 // LabelValues implements Shipper.LabelValues and Own.LabelValues.
 func (s scope) LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.DayRange) ([]string, error) {
 	found, err := forTables(ctx, s, tenant, spans, func(ctx context.Context, v *tableView) (map[string]struct{}, error) {
+		from, through := millis(sel)
+		wholeDay := from <= v.key.day*schema.MillisPerDay && through >= (v.key.day+1)*schema.MillisPerDay-1
+		if s.isTSDB(v.key) && !wholeDay {
+			return v.valuesWithin(ctx, queryOf(sel), name, from, through)
+		}
 		return v.texts(ctx, sel, name)
 	})
 	if err != nil {
@@ -444,11 +449,9 @@ func (s scope) LabelValues(ctx context.Context, tenant, name string, sel logql.S
 	return sortedKeys(found...), nil
 }
 
-// texts merges the results of AddLabels for all files. As in Loki, boltdb-shipper tables return only streams that have
-// the label of each matcher. TSDB files evaluate every matcher.
+// texts merges the results of AddLabels for all files.
 func (v *tableView) texts(ctx context.Context, sel logql.Selection, name string) (map[string]struct{}, error) {
 	q := queryOf(sel)
-	q.Present = v.periods[v.key.period].Store != schema.StoreTSDB
 	sets, err := v.sets(ctx)
 	if err != nil {
 		return nil, err

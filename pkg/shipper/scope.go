@@ -39,16 +39,15 @@ func (s *Shipper) Series(ctx context.Context, tenant string, sel logql.Selection
 }
 
 // LabelNames returns the label names of the matching streams, sorted, each once. As in Loki, the streams depend on the
-// schema. From v11 on they are those of the whole day that have each matcher's label, even if the matcher matches the
-// empty string. Before v11 they are those with a chunk within the interval. With store tsdb they are all matching
-// streams of each file that has a chunk within the interval.
+// schema. From v11 on they are those of the whole day. Before v11 they are those with a chunk within the interval. With
+// store tsdb they are all matching streams of each file that has a chunk within the interval.
 func (s *Shipper) LabelNames(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) (found []string, err error) {
 	defer func(begin time.Time) { s.metrics.observe(opSeries, begin, err) }(time.Now())
 	return scope{s, false}.LabelNames(ctx, tenant, sel, spans)
 }
 
-// LabelValues returns the values of a label in the matching streams of each day, sorted, without duplicates. As in
-// Loki, streams that lack a matcher's label are omitted, even if the matcher matches the empty string.
+// LabelValues returns the values of a label in the matching streams, sorted, without duplicates. With store tsdb these
+// are the streams with a chunk within the interval. With boltdb-shipper they are those of the whole days, as in Loki.
 func (s *Shipper) LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.DayRange) (found []string, err error) {
 	defer func(begin time.Time) { s.metrics.observe(opSeries, begin, err) }(time.Now())
 	return scope{s, false}.LabelValues(ctx, tenant, name, sel, spans)

@@ -266,8 +266,7 @@ func (s *Store) LabelNames(ctx context.Context, sel logql.Selection) ([]string, 
 	return s.deps.Index.LabelNames(required(ctx), id, sel, s.deps.Periods.DayRangesOf(sel.Interval))
 }
 
-// LabelValues implements logql.Queryable. The streams of whole days count, and only those that have all labels of the
-// matchers: zone!="a" requires a zone.
+// LabelValues implements logql.Queryable. With boltdb-shipper, the streams of whole days count.
 func (s *Store) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
 	id, err := tenant.ID(ctx)
 	if err != nil {

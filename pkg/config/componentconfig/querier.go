@@ -25,6 +25,7 @@ func (m *builder) querier() {
 	c.MaxRetries, c.Shards = r.MaxRetries, r.ParalleliseShardableQueries
 	c.MaxWaiting = smallest(f.MaxOutstandingPerTenant, m.cfg.QueryScheduler.MaxOutstandingRequestsPerTenant)
 	c.BeforeV13 = m.Periods.BeforeV13()
+	c.OnBoltDB = m.Periods.OnBoltDB()
 	c.MaxFetches = m.cfg.Storage.MaxParallelGetChunk
 	c.KeepLookupsAfter = m.cfg.ChunkStore.CacheLookupsOlderThan
 	if col := m.cfg.Logstore.Columns; col.Enabled {

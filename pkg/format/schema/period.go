@@ -189,9 +189,18 @@ func (ps Periods) Bounds(i int) (from, through int64) {
 }
 
 // BeforeV13 returns the times of the periods whose schema has no structured metadata.
-func (ps Periods) BeforeV13() (times model.Intervals) {
+func (ps Periods) BeforeV13() model.Intervals {
+	return ps.timesOf(func(p *PeriodConfig) bool { return p.Schema < 13 })
+}
+
+// OnBoltDB returns the times of the periods whose index is boltdb-shipper.
+func (ps Periods) OnBoltDB() model.Intervals {
+	return ps.timesOf(func(p *PeriodConfig) bool { return p.Store != StoreTSDB })
+}
+
+func (ps Periods) timesOf(wanted func(*PeriodConfig) bool) (times model.Intervals) {
 	for i, p := range ps {
-		if p.Schema >= 13 {
+		if !wanted(&p) {
 			continue
 		}
 		period := model.Interval{Start: math.MinInt64, End: math.MaxInt64}

@@ -41,7 +41,7 @@ func (q query) all() []*labels.Matcher {
 
 func lookUp(tb testing.TB, x *Index, q query, from, through int64) []found {
 	tb.Helper()
-	refs, err := Select(x, q.all(), false)
+	refs, err := Select(x, q.all())
 	require.NoError(tb, err)
 	r := x.NewReader()
 	var out []found
@@ -238,7 +238,7 @@ func FuzzOpen(f *testing.F) {
 			require.True(t, errors.Is(err, ErrCorrupt), err)
 		}
 		m := labels.MustNewMatcher(labels.MatchNotEqual, "app", "a1")
-		_, _ = Select(x, query{Tenant: "t1", Matchers: []*labels.Matcher{m}}.all(), false)
+		_, _ = Select(x, query{Tenant: "t1", Matchers: []*labels.Matcher{m}}.all())
 		x.LabelNames(func(name string) { _, _ = x.Matching(name, m.Matches) })
 	})
 }

@@ -20,14 +20,14 @@ type Postings interface {
 }
 
 // Select returns the series that match all matchers. A matcher that matches the empty string also matches series
-// without the label, unless present is set.
-func Select(p Postings, matchers []*labels.Matcher, present bool) ([]uint32, error) {
+// without the label.
+func Select(p Postings, matchers []*labels.Matcher) ([]uint32, error) {
 	var found []uint32
 	narrowed := false
 	// Matchers that require the label are intersected first. Those that match the empty string are subtracted
 	// afterwards.
 	for _, m := range matchers {
-		if !present && m.Matches("") {
+		if m.Matches("") {
 			continue
 		}
 		refs, err := accepted(p, m)
@@ -49,7 +49,7 @@ func Select(p Postings, matchers []*labels.Matcher, present bool) ([]uint32, err
 		found = all
 	}
 	for _, m := range matchers {
-		if present || !m.Matches("") {
+		if !m.Matches("") {
 			continue
 		}
 		refused, err := p.Matching(m.Name, func(value string) bool { return !m.Matches(value) })

@@ -91,6 +91,12 @@ type Subexpr struct {
 	Per float64
 	// Window is the range aggregation of Expr if the parts may be parts of its window, too.
 	Window *syntax.RangeAggregation
+	// Reduced, if it is set, may replace this subexpression. It includes the vector aggregation around it, so its parts
+	// return far fewer series. But it is right only if no series has entries in two parts. Dividing the streams does not
+	// ensure that: a name may be a label of one stream, and structured metadata in another.
+	Reduced *Subexpr
+	// WholeSeries is set in a Reduced subexpression. It is the query whose series must not be divided.
+	WholeSeries *syntax.LogQuery
 }
 
 // Combination is a way to combine the values of parts.
@@ -100,7 +106,7 @@ type Combination uint8
 const (
 	// CombineNone: the subexpression must be evaluated as a whole.
 	CombineNone Combination = iota
-	// CombineAppend: each series is of one stream, so that no two parts have the same.
+	// CombineAppend: no two parts have the same series.
 	CombineAppend
 	CombineSum
 	CombineMin
@@ -174,24 +180,31 @@ func vectorSubexprs(e *syntax.VectorAggregation) []Subexpr {
 		sum.Expr = counted
 		return []Subexpr{{Expr: &sum, At: e, Combine: CombineSum, Per: per, Window: counted}}
 	}
-	if !ofOneStream(e.Expr) {
+	inner := keepingStreamLabels(e.Expr)
+	if inner == nil {
 		return spanningSubexprs(e)
 	}
+	reduced := &Subexpr{Expr: e, At: e, Per: 1, WholeSeries: inner.Query}
 	switch e.Op {
 	case syntax.OpSum, syntax.OpCount:
-		return []Subexpr{{Expr: e, At: e, Combine: CombineSum, Per: 1}}
+		reduced.Combine = CombineSum
 	case syntax.OpMin:
-		return []Subexpr{{Expr: e, At: e, Combine: CombineMin, Per: 1}}
+		reduced.Combine = CombineMin
 	case syntax.OpMax:
-		return []Subexpr{{Expr: e, At: e, Combine: CombineMax, Per: 1}}
+		reduced.Combine = CombineMax
 	case syntax.OpTopK, syntax.OpBottomK, syntax.OpApproxTopK:
 		// The best of all are among the best of each part.
-		return []Subexpr{{Expr: e, At: e.Expr, Combine: CombineAppend, Per: 1}}
+		reduced.At, reduced.Combine = e.Expr, CombineAppend
+	default:
+		return Subexprs(e.Expr)
 	}
-	return Subexprs(e.Expr)
+	part := rangeSubexpr(inner)
+	// The window stays whole, or each of its slices would hold all series.
+	part.Window, part.Reduced = nil, reduced
+	return []Subexpr{part}
 }
 
-// spanningSubexprs is vectorSubexprs for an operand whose series may have entries of several streams. Where the scan
+// spanningSubexprs is vectorSubexprs for an operand whose series may lack labels of their streams. Where the scan
 // takes over the vector aggregation, that stays with its range aggregation, or each part would return all series.
 func spanningSubexprs(e *syntax.VectorAggregation) []Subexpr {
 	if counted, ok := e.Expr.(*syntax.VectorAggregation); ok && e.Op == syntax.OpCount {
@@ -230,21 +243,23 @@ func extractsAll(s syntax.Stage) bool {
 	return false
 }
 
-// ofOneStream reports whether all entries of a series of the expression are of one stream, whatever the lines are:
-// nothing in it may remove or rewrite a label of a stream.
-func ofOneStream(e syntax.SampleExpr) bool {
+// keepingStreamLabels returns the only range aggregation of an expression if the labels of each series are those of a
+// stream and of structured metadata, whatever the lines are. Otherwise it returns nil.
+func keepingStreamLabels(e syntax.SampleExpr) *syntax.RangeAggregation {
 	switch e := e.(type) {
 	case *syntax.RangeAggregation:
-		return e.Unwrap == nil && allowsPushdown(e) && !slices.ContainsFunc(pipeline.Effective(e.Query.Stages), rewrites)
+		if e.Unwrap == nil && allowsPushdown(e) && !slices.ContainsFunc(pipeline.Effective(e.Query.Stages), rewrites) {
+			return e
+		}
 	case *syntax.BinaryExpr:
 		if _, ok := e.Right.(*syntax.Literal); ok {
-			return ofOneStream(e.Left)
+			return keepingStreamLabels(e.Left)
 		}
 		if _, ok := e.Left.(*syntax.Literal); ok {
-			return ofOneStream(e.Right)
+			return keepingStreamLabels(e.Right)
 		}
 	}
-	return false
+	return nil
 }
 
 // rewrites reports whether a stage may change labels that an entry has.

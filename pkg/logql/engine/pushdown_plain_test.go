@@ -32,7 +32,7 @@ func TestPanelsAgainstPlain(t *testing.T) {
 	begin, span := int64(1_700_000_000e9), 10*time.Minute
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 40) {
 		r := refeval.NewRandom(seed)
-		entries := r.Entries(20+r.IntN(60), begin, span)
+		entries := r.MoveLabels(r.Entries(20+r.IntN(60), begin, span))
 		src := enginetest.New(plainLayouts[r.IntN(len(plainLayouts))])
 		for _, e := range entries {
 			src.Add(e.Stream, e.Entry)

@@ -49,6 +49,9 @@ func requests(r fieldgen.Random, count, repeats int) []refeval.Entry {
 		} else {
 			fields = append(fields, fmt.Sprintf(`"id":%q`, text))
 		}
+		if r.IntN(4) == 0 {
+			e.MoveLabel("host")
+		}
 		r.Shuffle(len(fields), func(a, b int) { fields[a], fields[b] = fields[b], fields[a] })
 		e.Line = "{" + strings.Join(fields, ",") + "}"
 	}
@@ -164,5 +167,27 @@ func TestErrorsBehindRequiredLabels(t *testing.T) {
 		require.Empty(t, difftest.Diff(valid, p, func(p difftest.Params) (engine.Value, error) {
 			return asker.ask(t.Context(), src, p)
 		}))
+	}
+}
+
+// TestUniqueLabelThatOtherStreamsHaveAgainstPlain has an ID that is a field of most lines, but a label or metadata of
+// a few. These few are one series with a line that has the ID as a field, whatever their own fields say.
+func TestUniqueLabelThatOtherStreamsHaveAgainstPlain(t *testing.T) {
+	const count = 400
+	for _, line := range []string{`{"n":50,"end":true}`, `{"id":"other","n":50,"end":true}`} {
+		for _, asMetadata := range []bool{false, true} {
+			entries := uniqueRequests(count)
+			e := &entries[10]
+			e.Stream, e.Line = labels.FromStrings("app", "a", "id", "r9"), line
+			if asMetadata {
+				e.MoveLabel("id")
+			}
+			view := sceneView{tenant: "a", source: storeOfRequests(entries), entries: entries}
+			for _, stage := range []string{"", "| drop id_extracted", "| keep id, n"} {
+				text := "avg(avg_over_time({app=`a`} | json " + stage + " | unwrap n [1m]))"
+				p := rangeParams(t, text, sceneBegin, count*time.Second)
+				require.Empty(t, diffRepeated(t.Context(), newColumnAsker(), view, p), "%s over %v", text, e)
+			}
+		}
 	}
 }

@@ -247,11 +247,6 @@ type memberChunk struct {
 // AddOther adds a replica of the chunk.
 func (p *memberChunk) AddOther(other logql.LazyChunk) { p.others = append(p.others, other) }
 
-// daysOf returns the whole days of a selection: an index knows labels and series by the day.
-func daysOf(sel logql.Selection) model.Interval {
-	return model.Covering(sel.Interval.Start, max(sel.Interval.Start, sel.Interval.End-1), day)
-}
-
 // LabelNames returns the names of all members.
 func (m *Members) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
 	return m.names(ctx, sel, func(ctx context.Context, src logql.Queryable) ([]string, error) { return src.LabelNames(ctx, sel) })
@@ -259,6 +254,9 @@ func (m *Members) LabelNames(ctx context.Context, sel logql.Selection) ([]string
 
 // LabelValues returns the values of all members.
 func (m *Members) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
+	if sel.WholeDays {
+		sel.Interval = sel.Days() // Calls of other members do not carry the flag.
+	}
 	return m.names(ctx, sel, func(ctx context.Context, src logql.Queryable) ([]string, error) {
 		return src.LabelValues(ctx, name, sel)
 	})
@@ -267,7 +265,7 @@ func (m *Members) LabelValues(ctx context.Context, name string, sel logql.Select
 func (m *Members) names(ctx context.Context, sel logql.Selection, ask func(context.Context, logql.Queryable) ([]string, error)) ([]string, error) {
 	var mu sync.Mutex
 	all := map[string]struct{}{}
-	err := m.ask(ctx, daysOf(sel), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, sel.Days(), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
 		names, err := ask(ctx, src)
 		mu.Lock()
 		defer mu.Unlock()
@@ -283,7 +281,7 @@ func (m *Members) names(ctx context.Context, sel logql.Selection, ask func(conte
 func (m *Members) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	var mu sync.Mutex
 	var all []labels.Labels
-	err := m.ask(ctx, daysOf(sel), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, sel.Days(), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
 		series, err := src.Series(ctx, sel)
 		mu.Lock()
 		defer mu.Unlock()

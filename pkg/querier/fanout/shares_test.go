@@ -248,7 +248,7 @@ func TestDivergedReplicasAgainstPlain(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			const span, begin = time.Hour, int64(1_700_000_000e9)
 			r := refeval.NewRandom(seed).WithSearches()
-			entries, cut := r.Entries(200+r.IntN(400), begin, span), 5+r.IntN(100)
+			entries, cut := r.MoveLabels(r.Entries(200+r.IntN(400), begin, span)), 5+r.IntN(100)
 			var memories []*heldStreams
 			for _, held := range drawReplicas(r, entries) {
 				memories = append(memories, hold(t, held, cut))

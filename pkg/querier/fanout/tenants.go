@@ -69,6 +69,7 @@ func EachTenant(
 func (t tenants) each(ctx context.Context, sel logql.Selection, ask func(context.Context, string, logql.Selection) error) error {
 	onTenant, stored := SplitMatchers(sel.Matchers)
 	sel.Matchers = stored
+	sel.Share = nil // Its hashes include the label of the tenant, which the source does not know.
 	if slices.ContainsFunc(sel.Stages, searchesTenant) {
 		sel.Stages = nil // The source would judge the search without the label of the tenant.
 	}

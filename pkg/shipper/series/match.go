@@ -10,10 +10,7 @@ import (
 
 // Query selects streams by matchers and query shard.
 type Query struct {
-	Matchers []*labels.Matcher
-	// Present excludes streams that lack a matcher's label, even if the matcher matches the empty string. It is set for
-	// lookups of label names and values in boltdb-shipper tables, as in Loki.
-	Present    bool
+	Matchers   []*labels.Matcher
 	ShardIndex uint64
 	ShardCount uint64
 }
@@ -42,9 +39,9 @@ func match(s streams, q Query) ([]uint32, error) {
 			rest = append(rest, m)
 		}
 	}
-	found, err := tsdb.Select(s, equal, q.Present)
+	found, err := tsdb.Select(s, equal)
 	if err == nil && len(rest) > 0 && len(found) > few {
-		found, err = tsdb.Select(s, q.Matchers, q.Present)
+		found, err = tsdb.Select(s, q.Matchers)
 		rest = nil
 	}
 	if err != nil || len(rest) == 0 && q.ShardCount <= 1 {
@@ -56,10 +53,7 @@ func match(s streams, q Query) ([]uint32, error) {
 		if err != nil {
 			return nil, err
 		}
-		refused := slices.ContainsFunc(rest, func(m *labels.Matcher) bool {
-			value := lbls.Get(m.Name)
-			return !m.Matches(value) || q.Present && value == ""
-		})
+		refused := slices.ContainsFunc(rest, func(m *labels.Matcher) bool { return !m.Matches(lbls.Get(m.Name)) })
 		if !refused && (q.ShardCount <= 1 || s.stableHash(n, lbls)%q.ShardCount == q.ShardIndex) {
 			kept = append(kept, n)
 		}

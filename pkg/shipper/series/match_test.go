@@ -56,7 +56,7 @@ func TestMatch(t *testing.T) {
 			lbls[i] = randomLabels(rng)
 		}
 		s := setOf(lbls...)
-		q := Query{Present: rng.IntN(3) == 0}
+		var q Query
 		for range rng.IntN(4) {
 			q.Matchers = append(q.Matchers, randomMatcher(rng))
 		}
@@ -69,7 +69,7 @@ func TestMatch(t *testing.T) {
 			ok := q.ShardCount <= 1 || labels.StableHash(s.labels[i])%q.ShardCount == q.ShardIndex
 			for _, m := range q.Matchers {
 				value := s.labels[i].Get(m.Name)
-				ok = ok && m.Matches(value) && (!q.Present || value != "")
+				ok = ok && m.Matches(value)
 			}
 			if ok {
 				want = append(want, uint32(i))
@@ -80,7 +80,7 @@ func TestMatch(t *testing.T) {
 		require.Equal(t, len(want), len(got), "%v of %v", q, s.labels)
 		require.True(t, slices.Equal(want, got), "%v of %v", q, s.labels)
 		if q.ShardCount <= 1 {
-			got, err = tsdb.Select(s, q.Matchers, q.Present)
+			got, err = tsdb.Select(s, q.Matchers)
 			require.NoError(t, err)
 			require.True(t, slices.Equal(want, got), "by postings: %v of %v", q, s.labels)
 		}

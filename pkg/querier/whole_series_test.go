@@ -1,0 +1,103 @@
+package querier_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/membudget"
+	"logstore/internal/testshort"
+	"logstore/pkg/limits"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/refeval"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/querier"
+)
+
+// lastHour returns a range query over the hour before the world's time.
+func (w *world) lastHour(t *testing.T, text string, step time.Duration) difftest.Params {
+	t.Helper()
+	expr, err := syntax.Parse(text)
+	require.NoError(t, err, text)
+	end := w.now.Truncate(step).UnixNano()
+	return difftest.Params{Text: text, Expr: expr, Start: end - int64(time.Hour), End: end, Step: step}
+}
+
+// TestSeriesOfSeveralStreamsAgainstPlain divides streams that share series into shards and shares.
+func TestSeriesOfSeveralStreamsAgainstPlain(t *testing.T) {
+	for seed := range difftest.Seeds(t, "PLAIN_SEED", 12) {
+		r := refeval.NewRandom(seed)
+		w := newWorld(t, 2, func(l *limits.Limits, _ *querier.Config, d *querier.Deps) {
+			inTopology(d, seed)
+			l.TSDBMaxBytesPerShard = 1 << (18 + r.IntN(10))
+		})
+		entries := r.MoveLabels(r.Entries(200, w.now.Add(-time.Hour).UnixNano(), time.Hour))
+		for _, e := range entries {
+			w.logs["t"].Add(e.Stream, e.Entry)
+		}
+		for range 10 {
+			p := w.lastHour(t, r.OverSeries(), 5*time.Minute)
+			if r.IntN(3) == 0 {
+				p.Instant, p.Start = true, p.End
+			}
+			diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
+				res, err := w.q.Query(tenant.Inject(t.Context(), "t"), p.Request())
+				return res.Value, err
+			})
+			require.Empty(t, diff, "PLAIN_SEED=%d: %s", seed, p.Text)
+		}
+	}
+}
+
+// worldOfManySeries returns a world with more series than its querier can join, and than a query may return. Half of
+// the entries have a label as metadata.
+func worldOfManySeries(t *testing.T, moved string) *world {
+	t.Helper()
+	w := newWorld(t, 2, func(l *limits.Limits, _ *querier.Config, d *querier.Deps) {
+		l.MaxQuerySeries = 5
+		d.Memory, d.Caches = membudget.New(1<<30, 512<<10), querier.Caches{}
+		d.Peers.Excused, d.Peers.Shares = func() bool { return true }, nil
+		call := d.Peers.Call
+		d.Peers.Call = func(ctx context.Context, member string, req []byte) ([]byte, error) {
+			return call(membudget.With(ctx, nil), member, req) // Other members have their own memory.
+		}
+	})
+	for i := range 400 {
+		var e refeval.Entry
+		e.Stream = labels.FromStrings("app", "a", "node", fmt.Sprint(i/4), "pod", fmt.Sprint(i/2))
+		e.Timestamp = w.now.Add(-time.Hour).UnixNano() + int64(i)
+		if i%2 == 0 {
+			e.MoveLabel(moved)
+		}
+		w.logs["t"].Add(e.Stream, e.Entry)
+		w.logs["u"].Add(e.Stream, e.Entry)
+	}
+	return w
+}
+
+func TestSeriesExceedTheMemoryOfOneMember(t *testing.T) {
+	for _, c := range testshort.Cases([]struct {
+		moved   string
+		outer   string
+		tenants string
+	}{
+		{"pod", "count(%s)", "t"},
+		{"pod", "min(%s)", "t|u"},
+		{"pod", "sum(bottomk(2, %s))", "t"},
+		{"nothing", "count(%s > 1)", "t"},
+	}) {
+		w := worldOfManySeries(t, c.moved)
+		over := func(outer string) difftest.Params {
+			return w.lastHour(t, fmt.Sprintf(outer, `count_over_time({app="a"} [2h])`), 15*time.Second)
+		}
+		_, err := w.q.Query(tenant.Inject(t.Context(), c.tenants), over("avg(%s)").Request())
+		require.ErrorIs(t, err, engine.ErrMaxMemory, "the series fit")
+		w.compare(t, c.tenants, over(c.outer))
+	}
+}
