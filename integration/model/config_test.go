@@ -257,6 +257,7 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"logstore.skip_index.enabled":                   c.SkipIndexes,
 		"logstore.columns.enabled":                      c.ColumnsDisk != "",
 	}
+	keys["limits_config.otlp_config.resource_attributes.attributes_config"] = resourcesAsLabels
 	c.addStoreKeys(keys, bucketDir)
 	if c.ColumnsDisk != "" {
 		keys["logstore.columns.disk_size"] = c.ColumnsDisk

@@ -30,7 +30,7 @@
 // Every third seed has schema v11 on boltdb-shipper, two replicas and Redis. Blocks mix lines with and without
 // metadata, and whole and truncated JSON (shop_test.go). Some pushes are stored as release 0.7.0 stored them, and are
 // repeated (levels_test.go). Tenants, streams and diverged replicas get the same lines with other metadata
-// (draw_twins_test.go).
+// (draw_twins_test.go). Some pushes use OTLP (otlp_test.go), and some series have two streams (draw_moved_test.go).
 //
 // Half of the queries have a search. A query is asked until the columns that are built on demand have answered it, and
 // then the results cache (repeat_test.go). Some queries are repeated under a label policy or for all tenants, or are
@@ -52,6 +52,7 @@
 //   - An answer equals that of the reference evaluator over the required lines, or it is marked as incomplete by a
 //     warning or a status 5xx. Where lines are optional, it agrees with the lines that the same member lists.
 //   - A repeated count of the same lines has the same result, also where the reference evaluator has none.
+//   - A volume has the bytes of all required lines, unless an index of tsdb estimates them (volume_test.go).
 //   - A line counts once, with any of the levels that were detected for it.
 //   - Even an answer with a warning has the flushed lines, as long as the bucket can be read.
 //   - No answer has a forbidden line, and no change of settings makes a member forget a delete request.

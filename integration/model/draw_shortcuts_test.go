@@ -138,7 +138,7 @@ func (d *drawer) largeBlocks() {
 	for minute := 1; minute <= 2; minute++ {
 		d.pushContent(tenant, contentWords, minute, "")
 		d.pushContent(tenant, contentTraced, minute, "")
-		d.pushContent(tenant, contentPods, minute, "")
+		d.pushContent(tenant, contentPods, minute, asOTLP)
 		d.pushContent(tenant, contentIDs, minute, "")
 	}
 	ask := func() {
@@ -166,6 +166,7 @@ func (d *drawer) largeBlocks() {
 	ask()
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval})
 	ask()
+	d.askMoved(tenant)
 	d.askInShares(tenant)
 }
 

@@ -183,7 +183,7 @@ func (d *drawer) batch(tenant string, window int) *Batch {
 }
 
 func (d *drawer) push() {
-	variant := oneOf(d.variety.Rand, "", "", asRelease070)
+	variant := oneOf(d.variety.Rand, "", asOTLP, asRelease070)
 	if len(d.batches) > 0 && d.IntN(6) == 0 {
 		d.add(Op{Kind: opPush, Members: d.one(), Batch: oneOf(d.Rand, d.batches...), Fault: variant})
 		return

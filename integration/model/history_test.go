@@ -128,6 +128,8 @@ type Query struct {
 	Step     time.Duration `json:",omitempty"`
 	Limit    int           `json:",omitempty"`
 	Backward bool          `json:",omitempty"`
+	// Unflushed is set if the history flushes no selected line before the query.
+	Unflushed bool `json:",omitempty"`
 }
 
 // Lines lie in a few short windows of time, so that queries and delete requests meet them. The first window is the

@@ -56,7 +56,9 @@ func TestModel(t *testing.T) {
 	})
 
 	t.Run("shortcuts", func(t *testing.T) {
-		runSeeds(t, shortcuts, historiesOfShortcuts, drawShortcuts, []string{"evaluations of searches judged"})
+		runSeeds(t, shortcuts, historiesOfShortcuts, drawShortcuts, []string{
+			"evaluations of searches judged", "exports by OTLP", "sizes of volumes judged",
+		})
 	})
 	t.Run("faults", func(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfFaults, drawHistory, append([]string{

@@ -17,11 +17,12 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
+	pkgmodel "logstore/pkg/model"
 	"logstore/pkg/querier/detected"
 )
 
 // nameQuery is a route whose answer is judged as a set of names. The index answers most of these routes by chunks and
-// days, so their sizes are estimates, and they may name a stream whose lines are deleted or lie outside of the range.
+// days, so they may name a stream whose lines are deleted or lie outside of the range.
 type nameQuery struct {
 	path   string
 	params func(selector string) url.Values
@@ -184,7 +185,7 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 			if !inRange || presence != required || slices.Contains(got, name) {
 				continue
 			}
-			if !w.mayOmit(q.Kind, matchers, l) {
+			if hasNoVolume := q.Kind == kindVolume && l.Line == ""; !hasNoVolume {
 				w.fail(lost, "%s answers %s of %s with %q, without %s of %s", m, q.Kind, selector, got, name, l)
 			}
 			omitted = append(omitted, name)
@@ -195,20 +196,9 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 			w.fail(wrong, "%s answers %s of %s with %q, which no line has", m, q.Kind, selector, name)
 		}
 	}
+	if q.Kind == kindVolume && complete {
+		w.judgeVolume(m, q, matchers, pkgmodel.Interval{Start: from.UnixNano(), End: to.UnixNano()}, r)
+	}
 	w.count("lists of names judged")
 	return append(got, omitted...), complete
-}
-
-// mayOmit reports whether a line need not add its names. An empty line has no volume. As in Loki, tables of
-// boltdb-shipper list labels only of streams that have the label of every matcher (docs/loki-differences.md).
-func (w *world) mayOmit(kind string, matchers []*labels.Matcher, l *line) bool {
-	switch kind {
-	case kindVolume:
-		return l.Line == ""
-	case kindLabels, kindValues:
-		lacks := func(m *labels.Matcher) bool { return !l.Stream.Has(m.Name) }
-		isBoltDB := func(p Period) bool { return p.Index == "boltdb-shipper" }
-		return slices.ContainsFunc(w.cfg.periods(), isBoltDB) && slices.ContainsFunc(matchers, lacks)
-	}
-	return false
 }

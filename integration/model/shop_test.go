@@ -25,6 +25,7 @@ const (
 	contentPods    = "pods"    // lines with many pairs of metadata, as OpenTelemetry sends them
 	contentIDs     = "ids"     // long lines that consist of IDs
 	contentFleet   = "fleet"   // long lines of many streams
+	contentMoved   = "moved"   // the same, with a name that is a label here and metadata there
 )
 
 // crashes are errors today. Release 0.7.0 found no level in them.
@@ -65,6 +66,8 @@ func (o *oracle) entrySource(r *rand.Rand, b *Batch) func() refeval.Entry {
 		return func() refeval.Entry { return podEntry(r) }
 	case contentFleet:
 		return func() refeval.Entry { return fleetEntry(r) }
+	case contentMoved:
+		return func() refeval.Entry { return movedEntry(r) }
 	case contentIDs:
 		return func() refeval.Entry { return entryOfIDs(r) }
 	}

@@ -19,11 +19,11 @@ func (w *world) push(m *member, b *Batch) []*line { return w.pushAs(m, b, "") }
 func (w *world) pushAs(m *member, b *Batch, variant string) []*line {
 	lines, wasCalm, demanded := w.oracle.linesOf(b), w.calm(), w.mustAccept(m)
 	w.flushed = false
-	if !w.cfg.Levels {
+	if !w.cfg.Levels && variant == asRelease070 {
 		variant = "" // Then no release has stored levels.
 	}
 	w.oracle.sending(lines, variant)
-	r := w.send(m, b.Tenant, http.MethodPost, "/loki/api/v1/push", nil, pushBody(lines, variant))
+	r := w.sendLines(m, b.Tenant, lines, variant)
 	if len(w.net.partition.cutOff) > 0 || !m.serving() {
 		w.episode.mayHoldAlone[m.index] = true
 	}

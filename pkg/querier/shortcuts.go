@@ -7,4 +7,5 @@ var (
 	sharesOfIngesters  = shortcut.New("members: share of a reader's query run by an ingester")
 	joinedQuantiles    = shortcut.New("members: quantile joined from samples")
 	joinedLogs         = shortcut.New("members: lines joined from parts")
+	totalledVolumes    = shortcut.New("volume: stream counted by the totals of its chunks")
 )

@@ -84,6 +84,7 @@ func (r *request) scanVolumes(
 	atOnce := newVolumeScan(v.Interval, v.Step)
 	for i := range streams {
 		if atOnce.addTotalled(streams[i].Chunks, r.engine) {
+			totalledVolumes.Taken(1)
 			if err = cmp.Or(ctx.Err(), report(&streams[i], atOnce)); err != nil {
 				break
 			}
