@@ -172,10 +172,13 @@ func (d *deleteState) markProcessed(
 	if err := d.requests.MergeEvents(ctx, done, term.CheckHeld); err != nil {
 		return err
 	}
-	for _, part := range done {
+	for i, part := range done {
 		delete(d.applied, part.Name())
 		delete(d.heldUntil, part.Name())
-		d.logger.Info("delete request processed", "tenant", part.Tenant, "request", part.Name())
+		sameRequest := i > 0 && done[i-1].Tenant == part.Tenant && done[i-1].ID == part.ID
+		if !sameRequest {
+			d.logger.Info("delete request processed", "tenant", part.Tenant, "request", part.Name())
+		}
 	}
 	return nil
 }

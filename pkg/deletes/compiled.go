@@ -1,7 +1,6 @@
 package deletes
 
 import (
-	"logstore/internal/bytesize"
 	"logstore/internal/regexpcost"
 	"logstore/pkg/logql/syntax"
 )
@@ -13,38 +12,47 @@ const (
 	partBytes = 512
 )
 
-// compiledParts holds the filters of parts, and counts their memory. The parts of a request share one compiled query,
-// because a request from 1970 on has 20,000 of them.
+// compiledParts holds the filters of parts, and counts the memory of the pending ones. The parts of a request share one
+// compiled query, because Loki and earlier releases store 20,000 of them for a request from 1970 on.
 type compiledParts struct {
 	parts   map[string]compiledPart
 	queries map[requestKey]*compiledQuery
-	bytes   int64
+	// pendingBytes is by tenant.
+	pendingBytes map[string]int64
 }
 
 type requestKey struct{ tenant, id, query string }
 
 type compiledPart struct {
 	// filter is nil if the query cannot be parsed.
-	filter *Filter
-	query  *compiledQuery
+	filter  *Filter
+	query   *compiledQuery
+	pending bool
 }
 
 type compiledQuery struct {
 	key requestKey
 	// first is the filter of the first part that was compiled.
 	first *Filter
-	parts int
-	bytes int64
+	// parts counts the compiled parts, and pending those of them that are not processed.
+	parts   int
+	pending int
+	bytes   int64
 }
 
 func newCompiledParts() compiledParts {
-	return compiledParts{parts: map[string]compiledPart{}, queries: map[requestKey]*compiledQuery{}}
+	return compiledParts{
+		parts:        map[string]compiledPart{},
+		queries:      map[requestKey]*compiledQuery{},
+		pendingBytes: map[string]int64{},
+	}
 }
 
 // get returns the filter of a part. If its query cannot be parsed, the filter is nil, and the first call for its
 // request returns the error.
 func (c *compiledParts) get(name string, p Part, levels levelRules) (f *Filter, err error) {
 	if known, ok := c.parts[name]; ok {
+		c.setPending(name, p.State != Processed)
 		return known.filter, nil
 	}
 	key := requestKey{p.Tenant, p.ID, p.Query}
@@ -57,7 +65,6 @@ func (c *compiledParts) get(name string, p Part, levels levelRules) (f *Filter, 
 			q.first, err = compileFilter(p, parsed, levels)
 		}
 		c.queries[key] = q
-		c.bytes += q.bytes
 	}
 	if q.first != nil {
 		f = &Filter{Part: p, matchers: q.first.matchers, pipe: q.first.pipe}
@@ -65,7 +72,7 @@ func (c *compiledParts) get(name string, p Part, levels levelRules) (f *Filter, 
 	}
 	c.parts[name] = compiledPart{filter: f, query: q}
 	q.parts++
-	c.bytes += partMemory(p.Query)
+	c.setPending(name, p.State != Processed)
 	return f, err
 }
 
@@ -75,15 +82,43 @@ func (c *compiledParts) forget(name string) *Filter {
 	if !ok {
 		return nil
 	}
+	c.setPending(name, false)
 	delete(c.parts, name)
 	q := part.query
 	q.parts--
-	c.bytes -= partMemory(q.key.query)
 	if q.parts == 0 {
 		delete(c.queries, q.key)
-		c.bytes -= q.bytes
 	}
 	return part.filter
+}
+
+// setPending says whether a compiled part counts as pending.
+func (c *compiledParts) setPending(name string, pending bool) {
+	part := c.parts[name]
+	if part.pending == pending {
+		return
+	}
+	part.pending = pending
+	c.parts[name] = part
+
+	q := part.query
+	before := q.pendingBytes()
+	if pending {
+		q.pending++
+	} else {
+		q.pending--
+	}
+	c.pendingBytes[q.key.tenant] += q.pendingBytes() - before
+	if c.pendingBytes[q.key.tenant] == 0 {
+		delete(c.pendingBytes, q.key.tenant)
+	}
+}
+
+func (q *compiledQuery) pendingBytes() int64 {
+	if q.pending == 0 {
+		return 0
+	}
+	return q.bytes + int64(q.pending)*partMemory(q.key.query)
 }
 
 // partMemory counts the query, because each row of the table has a copy.
@@ -96,19 +131,4 @@ func queryMemory(query string, parsed *syntax.LogQuery) int64 {
 		regexps = syntax.RegexpCost(parsed)
 	}
 	return syntax.QueryBytes(query, regexps)
-}
-
-// admit refuses a new request that does not fit into memory beside the pending ones. Stored requests are applied
-// whatever they take.
-func (s *Store) admit(query string, parts int) error {
-	parsed, _ := syntax.ParseStoredLog(query) // Validation reports an invalid query.
-	needed := queryMemory(query, parsed) + int64(parts)*partMemory(query)
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if s.compiled.bytes+needed <= s.maxMemory {
-		return nil
-	}
-	return refuse("the request needs %s of memory, and pending delete requests take %s of the %s allowed: "+
-		"choose a later start, wait until requests are processed, or give the members more memory",
-		bytesize.FormatIEC(needed), bytesize.FormatIEC(s.compiled.bytes), bytesize.FormatIEC(s.maxMemory))
 }

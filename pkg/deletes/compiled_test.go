@@ -27,7 +27,7 @@ func TestPendingRequestsHaveABound(t *testing.T) {
 	require.Len(t, m.Requests(""), 1)
 
 	require.NoError(t, m.Cancel(t.Context(), "acme", id, false))
-	require.Zero(t, m.compiled.bytes)
+	require.Empty(t, m.compiled.pendingBytes)
 	_, err = m.Add(t.Context(), "other", large)
 	require.NoError(t, err)
 }
@@ -41,7 +41,7 @@ func TestPartsTakeTheMemoryThatIsCounted(t *testing.T) {
 	}
 	m := newMember(t, objstoretest.NewMemory())
 	before := heap()
-	m.add(t, `{app=~"s.*p"} |~ "[a-z]{99}@example" | json | user="ann"`, -5000*24*time.Hour, 0)
+	m.addDaily(t, `{app=~"s.*p"} |~ "[a-z]{99}@example" | json | user="ann"`, 5000)
 	taken := heap() - before
-	require.Less(t, taken, 2*m.compiled.bytes)
+	require.Less(t, taken, 2*m.compiled.pendingBytes["acme"])
 }

@@ -47,7 +47,7 @@ func (s *Store) Add(ctx context.Context, tenant string, p Params) (id string, er
 	if !s.asked {
 		_ = s.refresh(ctx) // Queries report this error. A new request does not depend on the others.
 	}
-	if err := s.admit(storedQuery(p), len(parts)); err != nil {
+	if err := s.admit(tenant, storedQuery(p), len(parts)); err != nil {
 		return "", err
 	}
 	e := s.newEvent(tenant, p, parts, now)

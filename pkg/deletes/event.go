@@ -91,10 +91,6 @@ func (t *requestTable) cancel(e *event) {
 			waiting++
 		}
 	}
-	for _, name := range names {
-		if waiting == 0 || t.parts[name].State != Processed {
-			t.drop(name)
-		}
-	}
+	t.drop(e.Tenant+":"+e.ID, func(p Part) bool { return waiting == 0 || p.State != Processed })
 	t.touch(e.Tenant, e.Generation)
 }

@@ -52,12 +52,18 @@ func (x *filterIndex) add(f *Filter, until int64) {
 	x.byLabel[key] = slices.Insert(list, beginBy(list, f.First), timedFilter{f, until})
 }
 
-// remove removes a filter that was added.
-func (x *filterIndex) remove(f *Filter) {
+// remove removes filters that were added.
+func (x *filterIndex) remove(filters map[*Filter]bool) {
+	keys := map[labels.Label]bool{}
+	for f := range filters {
+		for _, key := range labelsOf(f) {
+			keys[key] = true
+		}
+	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, key := range labelsOf(f) {
-		x.byLabel[key] = slices.DeleteFunc(x.byLabel[key], func(have timedFilter) bool { return have.Filter == f })
+	for key := range keys {
+		x.byLabel[key] = slices.DeleteFunc(x.byLabel[key], func(have timedFilter) bool { return filters[have.Filter] })
 	}
 }
 

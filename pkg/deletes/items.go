@@ -104,9 +104,7 @@ func (t *requestTable) replace(id string, body []byte, now time.Time) error {
 			return err
 		}
 	}
-	for _, name := range t.byID[id] {
-		t.drop(name)
-	}
+	t.drop(id, func(Part) bool { return true })
 	for _, c := range parts {
 		c.Part.Tenant, c.Part.Created, c.Part.State = c.Tenant, c.Created, c.State
 		t.put(c.Part)

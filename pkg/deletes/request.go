@@ -84,14 +84,20 @@ func requestID(tenant, query string, created, salt int64) string {
 	return fmt.Sprintf("%08x", h.Sum32())
 }
 
-// splitSpan splits [start, end] into parts of at most maxSpan milliseconds; 0 does not split. Adjacent parts share
-// their common bound: otherwise times between two milliseconds would be in neither.
+// maxParts bounds the parts of a new request. Each part costs rows, a filter and work, even if its time has no lines.
+const maxParts = 64
+
+// splitSpan splits [start, end] into parts of maxSpan milliseconds; 0 does not split. The last part may be shorter. If
+// there would be more than maxParts, the oldest ones become one long part, which every reader of the table understands.
+// Adjacent parts share their common bound: otherwise times between two milliseconds would be in neither.
 func splitSpan(start, end, maxSpan int64) []timeRange {
 	if maxSpan <= 0 || start >= end {
 		return []timeRange{{start, end}}
 	}
-	var out []timeRange
-	for from := start; from < end; from += maxSpan {
+	spans := (end-start-1)/maxSpan + 1
+	inFirst := max(1, spans-maxParts+1)
+	out := []timeRange{{start, min(start+inFirst*maxSpan, end)}}
+	for from := out[0].End; from < end; from += maxSpan {
 		out = append(out, timeRange{from, min(from+maxSpan, end)})
 	}
 	return out

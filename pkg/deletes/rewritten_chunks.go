@@ -83,9 +83,10 @@ func (r *rewrite) ready(levels levelRules) error {
 	r.chunks = hashSet(r.Chunks)
 	r.emptied = hashSet(r.Emptied)
 	r.set = newFilterIndex()
+	compiled := newCompiledParts()
 	for i := range r.Parts {
 		r.Parts[i].Tenant, r.Parts[i].State = r.Tenant, Processed
-		f, err := newFilter(r.Parts[i], levels)
+		f, err := compiled.get(r.Parts[i].Name(), r.Parts[i], levels)
 		if err != nil {
 			return err
 		}

@@ -2,9 +2,12 @@ package deletes
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -45,7 +48,7 @@ type Config struct {
 	Directory string
 	// CancelPeriod is how long a request waits before it is processed.
 	CancelPeriod time.Duration
-	// MaxInterval is the longest part of a request with line filters; 0 does not split.
+	// MaxInterval is the length of the parts of a request with line filters (splitSpan); 0 does not split.
 	MaxInterval time.Duration
 	// PollInterval is how often requests of other members are read while queries use them.
 	PollInterval time.Duration
@@ -317,7 +320,9 @@ func (s *Store) rebuildViews() {
 	for tenant := range next.generations {
 		s.viewLocked(tenant)
 	}
-	for _, p := range next.parts {
+	// In the order of time, each filter is appended to its index and moves no others.
+	byStart := func(a, b Part) int { return cmp.Compare(a.Start, b.Start) }
+	for _, p := range slices.SortedFunc(maps.Values(next.parts), byStart) {
 		s.viewPartLocked(p)
 	}
 	for _, r := range s.replaced {
@@ -377,16 +382,18 @@ func (s *Store) cancelLocked(e *event) {
 		parts = append(parts, s.current.parts[name])
 	}
 	s.current.apply(e)
+	cancelled := map[*Filter]bool{}
 	for i, name := range names {
 		if _, left := s.current.parts[name]; left {
 			continue
 		}
 		v.digest -= parts[i].digest()
 		if f := s.compiled.forget(name); f != nil {
-			v.waiting.remove(f)
+			cancelled[f] = true
 		}
 		delete(s.processed, name)
 	}
+	v.waiting.remove(cancelled)
 }
 
 func (s *Store) madeAll(fresh []*Filter) {
@@ -487,18 +494,19 @@ func (s *Store) compileLocked(name string, p Part) *Filter {
 }
 
 // Due returns the filters of the parts that must be processed now, oldest first, of at most limit requests (0: all).
+// If more are due, the tenants share the limit.
 func (s *Store) Due(limit int) []*Filter {
 	now := s.now()
-	var out []*Filter
-	count := 0
-	for _, r := range s.Requests("") {
+	due := slices.DeleteFunc(s.Requests(""), func(r Request) bool {
 		mayBeCancelled := !monotime.Passed(time.UnixMilli(r.Created), s.cfg.CancelPeriod, now)
-		if mayBeCancelled || r.Status() == Processed || s.limits.For(r.Tenant).DeletionMode != limits.DeletionFilterAndDelete {
-			continue
-		}
-		if count++; limit > 0 && count > limit {
-			break
-		}
+		paused := s.limits.For(r.Tenant).DeletionMode != limits.DeletionFilterAndDelete
+		return mayBeCancelled || paused || r.Status() == Processed
+	})
+	if limit > 0 && len(due) > limit {
+		due = inTurns(due)[:limit]
+	}
+	var out []*Filter
+	for _, r := range due {
 		s.mu.Lock()
 		for i := range r.Parts {
 			if p := r.Parts[i]; p.State != Processed {

@@ -40,16 +40,18 @@ func (t *requestTable) put(p Part) {
 	t.parts[name] = p
 }
 
-// drop removes a part.
-func (t *requestTable) drop(name string) {
-	p, ok := t.parts[name]
-	if !ok {
-		return
+// drop removes some parts of a request, which is given as tenant:id.
+func (t *requestTable) drop(id string, selected func(Part) bool) {
+	var left []string // Clones share the old slice.
+	for _, name := range t.byID[id] {
+		if selected(t.parts[name]) {
+			delete(t.parts, name)
+		} else {
+			left = append(left, name)
+		}
 	}
-	delete(t.parts, name)
-	id := p.Tenant + ":" + p.ID
-	left := slices.DeleteFunc(slices.Clone(t.byID[id]), func(one string) bool { return one == name })
-	if t.byID[id] = left; len(left) == 0 {
+	t.byID[id] = left
+	if len(left) == 0 {
 		delete(t.byID, id)
 	}
 }
@@ -139,12 +141,12 @@ func decodeTable(dir string, object []byte) (*requestTable, error) {
 		return nil, err
 	}
 	for name, p := range t.parts {
-		// A part without a state was removed incompletely.
-		if p.State = states[name]; p.State == "" {
-			t.drop(name)
-			continue
-		}
+		p.State = states[name]
 		t.parts[name] = p
+	}
+	for id := range t.byID {
+		// A part without a state was removed incompletely.
+		t.drop(id, func(p Part) bool { return p.State == "" })
 	}
 	return t, nil
 }
@@ -166,6 +168,9 @@ func (t *requestTable) add(key, value string, states map[string]string) error {
 		}
 		if err := p.parseDetails(rng); err != nil {
 			return err
+		}
+		if known := t.named(p.Tenant, p.ID); len(known) > 0 && t.parts[known[0]].Query == p.Query {
+			p.Query = t.parts[known[0]].Query // The parts of a request share one string.
 		}
 		t.put(p)
 	case strings.HasPrefix(hash, generationHash):
