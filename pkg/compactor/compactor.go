@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -51,7 +52,7 @@ type Chunks interface {
 // Deps holds the dependencies of a Compactor. All buckets that they write must be objstore.Guarded.
 type Deps struct {
 	Periods schema.Periods
-	// Bucket returns the bucket with the index objects of a period. The lock is in that of the newest period.
+	// Bucket returns the bucket with the index objects of a period. Each of these buckets has a lock.
 	Bucket func(period int) objstore.Bucket
 	Chunks Chunks
 	Limits *limits.Overrides
@@ -108,6 +109,7 @@ type Compactor struct {
 	status  *status
 	lock    *leader.Lock
 	next    *nextPass
+	turns   turns
 	writers *writerDeps
 
 	tables     *tableStore
@@ -133,9 +135,13 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		metrics: m,
 		status:  &status{metrics: m},
 		next:    &nextPass{},
+		turns:   turns{cfg: &cfg},
 	}
+	c.buildParts()
 	c.lock = leader.NewLock(cfg.Leader(), leader.Deps{
 		Bucket:     c.buckets.newest(),
+		Older:      c.buckets.older(),
+		Shared:     c.retention.claims.isShared,
 		CheckClock: c.checkClock,
 		Quarantine: func(ctx context.Context, b objstore.Bucket, key string, why error) error {
 			return quarantine(ctx, deps.Logger, b, key, why)
@@ -143,7 +149,6 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		Logger: deps.Logger,
 		Now:    deps.Now,
 	})
-	c.buildParts()
 	return c, c.tables.removeWork()
 }
 
@@ -194,6 +199,7 @@ func (c *Compactor) Run(ctx context.Context) error {
 			if !disks.needsPass() {
 				continue
 			}
+			c.turns.hurry(c.deps.Now())
 		}
 		if err := c.RunOnce(ctx); err != nil && ctx.Err() == nil {
 			c.deps.Logger.Error("compaction partly failed, retrying", "err", err)
@@ -207,36 +213,38 @@ const stopTime = 15 * time.Second
 
 // leave removes all superseded files, even if they are not due yet. It is called on shutdown of the last member, when
 // there are no readers: a Loki that is started on the bucket would count their lines twice, and return deleted lines.
-func (c *Compactor) leave(ctx context.Context) error {
+func (c *Compactor) leave(ctx context.Context) (err error) {
 	for _, b := range c.buckets.all() {
-		all, err := readManifests(ctx, b)
-		if err != nil {
-			return err
-		}
-		files := 0
-		for _, m := range all {
-			if m.Removed == 0 {
-				m.Due = min(m.Due, c.deps.Now().UnixMilli())
-				files++
-			}
-		}
-		term, err := c.lock.Observe(ctx, b)
-		if err != nil {
-			return err
-		}
-		if files+len(term.Revoked) == 0 {
-			continue
-		}
-		if held, err := c.lock.Acquire(ctx); err != nil || !held {
-			return errors.Join(err, leader.ErrLost)
-		}
-		work := c.lock.Guard(ctx)
-		_, err = c.superseded.removeFrom(work, term, b, all)
-		if err := errors.Join(err, term.RemoveRevoked(work)); err != nil {
-			return err
+		err = errors.Join(err, c.leaveBucket(ctx, b))
+	}
+	return err
+}
+
+func (c *Compactor) leaveBucket(ctx context.Context, b objstore.Bucket) error {
+	all, err := readManifests(ctx, b)
+	if err != nil {
+		return err
+	}
+	files := 0
+	for _, m := range all {
+		if m.Removed == 0 {
+			m.Due = min(m.Due, c.deps.Now().UnixMilli())
+			files++
 		}
 	}
-	return nil
+	term, err := c.lock.Observe(ctx, b)
+	if err != nil || files+len(term.Revoked) == 0 {
+		return err
+	}
+	if held, err := c.lock.Acquire(ctx); err != nil || !held {
+		return errors.Join(err, leader.ErrLost)
+	}
+	if b != c.buckets.newest() {
+		c.lock.AcquireOlder(ctx) // Without the bucket's lock, the guard refuses the removals.
+	}
+	work := c.lock.Guard(ctx)
+	_, err = c.superseded.removeFrom(work, term, b, all)
+	return errors.Join(err, term.RemoveRevoked(work))
 }
 
 // foldLast merges the events of delete requests into their table before the process ends, unless another member does
@@ -267,11 +275,13 @@ func (c *Compactor) pause() time.Duration {
 	if !c.next.at.IsZero() {
 		d = min(d, c.next.at.Sub(c.deps.Now()))
 	}
-	return max(d, min(time.Second, c.cfg.Interval))
+	d = max(d, min(time.Second, c.cfg.Interval))
+	return c.turns.pause(d, slices.ContainsFunc(c.buckets.all(), c.retention.claims.isShared))
 }
 
 // RunOnce runs one pass if the ring selects this member and it gets the lock.
 func (c *Compactor) RunOnce(ctx context.Context) error {
+	c.turns.waiting = false
 	if c.deps.Owner != nil && !c.deps.Owner() {
 		c.follow()
 		c.retention.claims.resign(ctx)
@@ -287,7 +297,10 @@ func (c *Compactor) RunOnce(ctx context.Context) error {
 	if diskbudget.IsFull(err) && c.freeRoomWithoutLock(ctx, others) {
 		err = c.lead(ctx, others)
 	}
-	return err
+	if ctx.Err() != nil {
+		return err // The shutdown releases the locks.
+	}
+	return errors.Join(err, c.lock.ReleaseShared(ctx))
 }
 
 // freeRoomWithoutLock frees room when the disk is too full for the writes of a pass. No other member can take or renew
@@ -308,10 +321,15 @@ func (c *Compactor) lead(ctx context.Context, others otherClaims) error {
 		return err
 	}
 	if !held {
+		c.turns.waiting = c.retention.claims.isShared(c.buckets.newest())
 		c.follow()
 		return nil
 	}
 	c.metrics.holdsLock(1)
+	busy := c.lock.AcquireOlder(ctx)
+	if c.turns.putOff(busy, c.deps.Now()) {
+		return nil
+	}
 	work, stop := c.lock.Keep(ctx)
 	began := c.deps.Now()
 	err = c.runPass(work, others)

@@ -114,7 +114,7 @@ func (c *Config) Policy(overrides *limits.Overrides) retention.Policy {
 
 // Leader returns the settings of the election.
 func (c *Config) Leader() leader.Config {
-	return leader.Config{ID: c.ID, LockTTL: c.LockTTL, Grace: c.Grace}
+	return leader.Config{ID: c.ID, Cluster: c.Cluster, LockTTL: c.LockTTL, Grace: c.Grace}
 }
 
 // SpreadAfter returns the lag from which on other members run merges for the leader.

@@ -9,6 +9,8 @@
 //   - verdict: which chunks the retention keeps. A pass has one only if it could read all inputs (verdict.go).
 //   - lock: an object in the bucket that names the leader. The ring proposes a member; the lock decides (leader
 //     election). Each holder has a fencing token, the fence, and a lease that it renews (package leader).
+//     Each bucket of the index has a lock, and is changed only by its holder. Clusters that share a bucket take turns
+//     (turns.go).
 //   - notice: an object with which the leader announces a write, or tells all members of a change. Each member reads
 //     the notices through a leader.Watch.
 //   - table: the index of one day. It has common files, which hold all tenants, and files of single tenants.

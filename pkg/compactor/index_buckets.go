@@ -25,5 +25,10 @@ func (bs indexBuckets) all() []objstore.Bucket {
 	return out
 }
 
-// newest returns the bucket of the newest period, which has the lock.
+// older returns the distinct buckets but the newest.
+func (bs indexBuckets) older() []objstore.Bucket {
+	return slices.DeleteFunc(bs.all(), func(b objstore.Bucket) bool { return b == bs.newest() })
+}
+
+// newest returns the bucket of the newest period, whose lock elects the leader.
 func (bs indexBuckets) newest() objstore.Bucket { return bs.of(len(bs.periods) - 1) }

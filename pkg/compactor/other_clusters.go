@@ -81,6 +81,11 @@ func (c *clusterClaims) exchange(ctx context.Context, own retention.Policy, now 
 	return otherClaims{claims: others, conflicts: c.conflicts}
 }
 
+// isShared reports whether the last exchange has found another cluster on a bucket.
+func (c *clusterClaims) isShared(b objstore.Bucket) bool {
+	return slices.ContainsFunc(c.claims, func(claims *retention.Claims) bool { return claims.Shares(b) })
+}
+
 // noteConflicts reports the clusters that have another retention.
 func (c *clusterClaims) noteConflicts(others []*retention.Claim, own retention.Policy, now time.Time) {
 	disagreeing := slices.DeleteFunc(slices.Clone(others), func(o *retention.Claim) bool { return !o.Disagrees(own) })

@@ -13,7 +13,14 @@ func WithWriteGuard(ctx context.Context, check func() error) context.Context {
 	return context.WithValue(ctx, writeGuardKey{}, check)
 }
 
-// Guarded returns a bucket whose Put, Create and Delete comply with WithWriteGuard.
+type readOnlyKey struct{}
+
+// WithReadOnly returns a context with which some Guarded buckets refuse all changes, each with its own error.
+func WithReadOnly(ctx context.Context, reasons map[Bucket]error) context.Context {
+	return context.WithValue(ctx, readOnlyKey{}, reasons)
+}
+
+// Guarded returns a bucket whose Put, Create and Delete comply with WithWriteGuard and WithReadOnly.
 func Guarded(b Bucket) Bucket { return &guarded{Bucket: b} }
 
 type guarded struct{ Bucket }
@@ -23,7 +30,7 @@ func (g *guarded) Unwrap() Bucket { return g.Bucket }
 
 // Put implements Bucket.
 func (g *guarded) Put(ctx context.Context, key string, body []byte) error {
-	if err := checkWriteGuard(ctx, key); err != nil {
+	if err := g.checkWrite(ctx, key); err != nil {
 		return err
 	}
 	return g.Bucket.Put(ctx, key, body)
@@ -31,7 +38,7 @@ func (g *guarded) Put(ctx context.Context, key string, body []byte) error {
 
 // Create implements Bucket.
 func (g *guarded) Create(ctx context.Context, key string, body []byte) error {
-	if err := checkWriteGuard(ctx, key); err != nil {
+	if err := g.checkWrite(ctx, key); err != nil {
 		return err
 	}
 	return g.Bucket.Create(ctx, key, body)
@@ -39,13 +46,17 @@ func (g *guarded) Create(ctx context.Context, key string, body []byte) error {
 
 // Delete implements Bucket.
 func (g *guarded) Delete(ctx context.Context, key string) error {
-	if err := checkWriteGuard(ctx, key); err != nil {
+	if err := g.checkWrite(ctx, key); err != nil {
 		return err
 	}
 	return g.Bucket.Delete(ctx, key)
 }
 
-func checkWriteGuard(ctx context.Context, key string) error {
+func (g *guarded) checkWrite(ctx context.Context, key string) error {
+	reasons, _ := ctx.Value(readOnlyKey{}).(map[Bucket]error)
+	if err := reasons[g]; err != nil {
+		return fmt.Errorf("cannot change object %s: %w", key, err)
+	}
 	check, ok := ctx.Value(writeGuardKey{}).(func() error)
 	if !ok {
 		return nil

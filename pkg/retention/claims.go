@@ -91,6 +91,8 @@ type Claims struct {
 	rivals map[string]bool
 	// predecessors has the renewal times of the claims that the last exchange has tried to remove.
 	predecessors map[string]int64
+	// shared is set if the last exchange has found a sign of another cluster, whatever its label and policy.
+	shared bool
 }
 
 // NewClaims returns the claims of a bucket.
@@ -139,7 +141,9 @@ func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Cl
 	claim.Addr = ring[c.self.Member]
 	var others []*Claim
 	rivals, predecessors := map[string]bool{}, map[string]int64{}
+	shared := false
 	for _, f := range found {
+		shared = shared || (c.isWrittenMeanwhile(f) && !c.isPeer(f, ring))
 		ended := monotime.Passed(time.UnixMilli(f.Renewed), ClaimTTL, now)
 		if f.Key == c.formerKey || ended || !c.isOtherCluster(f, own, ring) {
 			predecessors[f.Key] = f.Renewed
@@ -149,6 +153,7 @@ func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Cl
 		claim.Contested = claim.Contested || (f.Cluster == c.self.Cluster && !f.damaged)
 	}
 	c.elected, c.rivals, c.predecessors = true, rivals, predecessors
+	c.shared = shared || len(others) > 0
 
 	if err := c.publish(ctx, claim, published, now); err != nil {
 		return others, fmt.Errorf("%w: %w", ErrNotClaimed, err)
@@ -168,15 +173,27 @@ func (c *Claims) isOtherCluster(f *Claim, own Policy, ring map[string]string) bo
 	if f.damaged || f.Cluster != c.self.Cluster {
 		return true
 	}
-	// Two clusters from one file have the same names, but other addresses.
-	addr, known := ring[f.Member]
-	if known && f.Member != c.self.Member && cmp.Or(f.Addr, addr) == addr {
+	if c.isPeer(f, ring) {
 		return false
 	}
 	// Both sides of a partition elect a member, too. But those two agree.
-	writtenMeanwhile := c.elected && c.predecessors[f.Key] != f.Renewed
-	return f.Contested || c.rivals[f.Key] || (writtenMeanwhile && f.Disagrees(own))
+	return f.Contested || c.rivals[f.Key] || (c.isWrittenMeanwhile(f) && f.Disagrees(own))
 }
+
+// isPeer reports whether another member of the own ring has written a claim. Two clusters from one file have the same
+// names, but other addresses.
+func (c *Claims) isPeer(f *Claim, ring map[string]string) bool {
+	addr, known := ring[f.Member]
+	return known && f.Member != c.self.Member && cmp.Or(f.Addr, addr) == addr
+}
+
+// isWrittenMeanwhile reports whether a claim was written while this member was elected.
+func (c *Claims) isWrittenMeanwhile(f *Claim) bool {
+	return c.elected && c.predecessors[f.Key] != f.Renewed
+}
+
+// Shares reports whether these are the claims of a bucket on which the last exchange has found another cluster.
+func (c *Claims) Shares(b objstore.Bucket) bool { return c.bucket == b && c.shared }
 
 // read returns all claims but the own one, and reports whether the own one exists.
 func (c *Claims) read(ctx context.Context) (found []*Claim, published bool, err error) {

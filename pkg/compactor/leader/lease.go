@@ -35,9 +35,11 @@ func (l *Lock) currentFence() uint64 {
 	return l.fence
 }
 
-// Guard returns a context with which buckets are changed only while the lease of the current fence runs.
+// Guard returns a context with which buckets are changed only while the lease of the current fence runs. The
+// older buckets whose locks AcquireOlder did not get are not changed at all.
 func (l *Lock) Guard(ctx context.Context) context.Context {
 	fence := l.currentFence()
+	ctx = objstore.WithReadOnly(ctx, l.olderLeases().readOnly)
 	return objstore.WithWriteGuard(ctx, func() error { return l.checkFence(fence) })
 }
 
@@ -100,6 +102,9 @@ func (l *Lock) Keep(ctx context.Context) (work context.Context, stop func()) {
 			}
 			attempt, end := context.WithTimeout(work, l.cfg.LockTTL/4)
 			err := l.renew(attempt)
+			for _, older := range l.olderLeases().held {
+				err = errors.Join(err, older.renew(attempt))
+			}
 			end()
 			if err != nil && work.Err() == nil {
 				l.deps.Logger.Warn("cannot renew compactor lock", "err", err)

@@ -25,6 +25,8 @@ const ProbePrefix = "__logstore__/compactor/probe/"
 type Config struct {
 	// ID identifies this process in the lock: it must be unique.
 	ID string
+	// Cluster is memberlist.cluster_label, which may be empty.
+	Cluster string
 	// LockTTL is how long the lock is held without being renewed.
 	LockTTL time.Duration
 	// Grace is how long a superseded index file is kept.
@@ -35,6 +37,10 @@ type Config struct {
 type Deps struct {
 	// Bucket has the lock, and the notices that concern no table.
 	Bucket objstore.Bucket
+	// Older are the other buckets of the index. Each has a lock, too (older_buckets.go).
+	Older []objstore.Bucket
+	// Shared reports whether another cluster uses a bucket.
+	Shared func(objstore.Bucket) bool
 	// CheckClock returns an error while the clock cannot be relied on.
 	CheckClock func() error
 	// Quarantine moves a damaged notice away.
@@ -59,6 +65,8 @@ type Lock struct {
 	nonce string
 	// settle is how long a member waits for others where the bucket has no conditional put.
 	settle time.Duration
+	// older are the locks of Deps.Older.
+	older []*Lock
 
 	// conditional is 1 if the bucket has conditional puts, -1 if not, 0 if that is not known yet.
 	conditional int
@@ -77,17 +85,27 @@ type Lock struct {
 	fence uint64
 	// until is when the lock ends on the own clock; zero if it is not held.
 	until time.Time
+	// leases are those of the older buckets for the current pass.
+	leases olderLeases
 }
 
 // NewLock returns a lock that is not held.
 func NewLock(cfg Config, deps Deps) *Lock {
-	return &Lock{cfg: cfg, deps: deps, nonce: rand.Text(), settle: min(cfg.LockTTL/4, 5*time.Second)}
+	l := &Lock{cfg: cfg, deps: deps, nonce: rand.Text(), settle: min(cfg.LockTTL/4, 5*time.Second)}
+	for _, b := range deps.Older {
+		ofOlder := deps
+		ofOlder.Bucket, ofOlder.Older = b, nil
+		l.older = append(l.older, NewLock(cfg, ofOlder))
+	}
+	return l
 }
 
 // lease is the content of a lock's object.
 type lease struct {
 	Holder string `json:"holder"`
 	Nonce  string `json:"nonce"`
+	// Cluster is the holder's label. Earlier releases leave it out.
+	Cluster string `json:"cluster,omitempty"`
 	// Expires is in milliseconds.
 	Expires int64 `json:"expires"`
 	// TTL is in milliseconds.
@@ -113,6 +131,11 @@ func (l *Lock) CheckHeld() error {
 	if err := l.deps.CheckClock(); err != nil {
 		return err
 	}
+	for _, older := range l.olderLeases().held {
+		if _, held := older.State(); !held {
+			return ErrLost
+		}
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.runningLocked() {
@@ -123,17 +146,29 @@ func (l *Lock) CheckHeld() error {
 
 // Acquire takes or renews the lock before a pass, and reports whether it is held now.
 func (l *Lock) Acquire(ctx context.Context) (bool, error) {
+	l.setOlderLeases(olderLeases{})
 	newest, fence, err := l.newest(ctx)
 	if err != nil {
 		return false, fmt.Errorf("cannot read the compactor's lock: %w", err)
 	}
+	return l.acquireAfter(ctx, newest, fence)
+}
+
+// isFromEarlierRun reports whether this member has written a lease. Two clusters from one file have the same IDs, so
+// the label counts in a shared bucket. Elsewhere another label means that the cluster was renamed.
+func (l *Lock) isFromEarlierRun(found *lease) bool {
+	return found.Holder == l.cfg.ID && (found.Cluster == l.cfg.Cluster || !l.deps.Shared(l.deps.Bucket))
+}
+
+// acquireAfter takes or renews the lock, given its newest object.
+func (l *Lock) acquireAfter(ctx context.Context, newest *lease, fence uint64) (bool, error) {
 	if l.isOwn(newest, fence) {
 		err := l.extend(ctx, fence)
 		return err == nil, err
 	}
 	l.lose()
 	begun := l.deps.Now()
-	if newest != nil && newest.Holder != l.cfg.ID && !newest.free(begun, l.cfg.LockTTL) {
+	if newest != nil && !l.isFromEarlierRun(newest) && !newest.free(begun, l.cfg.LockTTL) {
 		return false, nil
 	}
 	fence++
@@ -165,7 +200,13 @@ func (l *Lock) quarantine(ctx context.Context, fence uint64, why error) {
 }
 
 func (l *Lock) body(now time.Time) []byte {
-	body, err := json.Marshal(lease{Holder: l.cfg.ID, Nonce: l.nonce, Expires: now.Add(l.cfg.LockTTL).UnixMilli(), TTL: l.cfg.LockTTL.Milliseconds()})
+	body, err := json.Marshal(lease{
+		Holder:  l.cfg.ID,
+		Nonce:   l.nonce,
+		Cluster: l.cfg.Cluster,
+		Expires: now.Add(l.cfg.LockTTL).UnixMilli(),
+		TTL:     l.cfg.LockTTL.Milliseconds(),
+	})
 	if err != nil {
 		panic(fmt.Sprintf("BUG: the lock has no JSON: %v", err))
 	}
@@ -242,7 +283,8 @@ func (l *Lock) probe(ctx context.Context) error {
 	if l.conditional != 0 {
 		return nil
 	}
-	has, err := objstore.HasConditionalPut(ctx, l.deps.Bucket, ProbePrefix+rand.Text())
+	// Each attempt has the same key, or a bucket that forbids removals would gain an object with each pass.
+	has, err := objstore.HasConditionalPut(ctx, l.deps.Bucket, ProbePrefix+l.nonce)
 	switch {
 	case has:
 		l.conditional = 1
@@ -288,8 +330,8 @@ func (l *Lock) lose() {
 	l.until = time.Time{}
 }
 
-// Release lets others take over at once. The object is kept, so that fences grow.
-func (l *Lock) Release(ctx context.Context) error {
+// release ends the lease in one bucket. The object is kept, so that fences grow.
+func (l *Lock) release(ctx context.Context) error {
 	if l.CheckHeld() != nil {
 		return nil
 	}

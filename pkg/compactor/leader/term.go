@@ -45,8 +45,11 @@ func (l *Lock) TakeOver(ctx context.Context, buckets ...objstore.Bucket) (*Term,
 		return nil, err
 	}
 	var left Notices
+	readOnly := l.olderLeases().readOnly
 	for _, n := range all {
 		switch {
+		case readOnly[n.bucket] != nil:
+			left = append(left, n) // Its writer may still hold the lock of that bucket.
 		case n.damage != nil:
 			err = l.deps.Quarantine(ctx, n.bucket, n.key, n.damage)
 		case n.kind == kindUpload:
