@@ -75,6 +75,9 @@ func drawState(seed uint64) *History {
 		d.wrongBucket()
 		d.check()
 	}
+	if !hasMoved && c.Bucket == "s3" {
+		d.rehearseBackups()
+	}
 	h.Ops = d.ops
 	addTargets(h)
 	return h

@@ -199,6 +199,8 @@ func (w *world) apply(op Op) {
 		w.startNeighbour(op)
 	case opBackUp:
 		w.backUp()
+	case opRehearseBackup:
+		w.rehearseBackup(op)
 	case opRestoreBackup:
 		w.restoreBackup(op)
 	case opRollOut:
