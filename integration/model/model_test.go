@@ -87,7 +87,7 @@ func TestModel(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfState, drawState, []string{
 			"states judged", "delete requests cancelled", "operations: " + opDropPeriod,
 			"old stores emptied", "other clusters started", "disks lost",
-			"backups restored", "lines seen back after an expiry",
+			"backups restored", "backups rehearsed", "lines seen back after an expiry",
 		})
 	})
 }

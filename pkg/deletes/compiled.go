@@ -5,12 +5,8 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-const (
-	// maxPendingMemory bounds the memory of the pending requests of all tenants, in a member with ample memory.
-	maxPendingMemory = 512 << 20
-	// partBytes is for the row of a part, its filter and its places in the indexes.
-	partBytes = 512
-)
+// partBytes is for the row of a part, its filter and its places in the indexes.
+const partBytes = 512
 
 // compiledParts holds the filters of parts, and counts the memory of the pending ones. The parts of a request share one
 // compiled query, because Loki and earlier releases store 20,000 of them for a request from 1970 on.

@@ -21,14 +21,14 @@ func TestPendingRequestsHaveABound(t *testing.T) {
 	}
 	id, err := m.Add(t.Context(), "acme", large)
 	require.NoError(t, err)
-	_, err = m.Add(t.Context(), "other", large)
+	_, err = m.Add(t.Context(), "acme", large)
 	require.ErrorIs(t, err, ErrInvalid)
 	require.ErrorContains(t, err, "of the 1.0 MiB allowed")
 	require.Len(t, m.Requests(""), 1)
 
 	require.NoError(t, m.Cancel(t.Context(), "acme", id, false))
 	require.Empty(t, m.compiled.pendingBytes)
-	_, err = m.Add(t.Context(), "other", large)
+	_, err = m.Add(t.Context(), "acme", large)
 	require.NoError(t, err)
 }
 

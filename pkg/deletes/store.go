@@ -116,7 +116,7 @@ type Store struct {
 	purge     func()
 	unsettled func() error
 	// maxMemory bounds the memory of the pending requests.
-	maxMemory int64
+	maxMemory membudget.Quota
 	// purgeWanted holds a value if a part was processed since the last wait for a purge began.
 	purgeWanted chan struct{}
 
@@ -170,7 +170,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		views: map[string]*view{}, processed: map[string]time.Time{}, compiled: newCompiledParts(),
 	}
 	s.purge, s.purgeWanted = deps.Purge, make(chan struct{}, 1)
-	s.unsettled, s.maxMemory = deps.Unsettled, membudget.ForClients(maxPendingMemory)
+	s.unsettled, s.maxMemory = deps.Unsettled, membudget.NewQuota()
 	if s.now == nil {
 		s.now = time.Now
 	}

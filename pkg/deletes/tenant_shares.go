@@ -10,9 +10,6 @@ import (
 // Tenants share the memory for pending requests, and the places in a pass of the compactor. No tenant gets all of
 // either while another has need of it.
 
-// shareOf returns how much of some memory one tenant may take.
-func shareOf(bytes int64) int64 { return bytes - bytes/8 }
-
 // admit refuses a new request if the tenant's pending requests would exceed its share of the memory that the other
 // tenants leave. Stored requests are applied whatever they take.
 func (s *Store) admit(tenant, query string, parts int) error {
@@ -20,21 +17,13 @@ func (s *Store) admit(tenant, query string, parts int) error {
 	needed := queryMemory(query, parsed) + int64(parts)*partMemory(query)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	left := s.maxMemory
-	for other, taken := range s.compiled.pendingBytes {
-		if other != tenant {
-			// Loki, an earlier release or a member with more memory may have admitted more than a share.
-			left -= min(taken, shareOf(s.maxMemory))
-		}
-	}
-	taken, share := s.compiled.pendingBytes[tenant], shareOf(max(left, 0))
-	if taken+needed <= share {
+	taken, allowed := s.compiled.pendingBytes[tenant], s.maxMemory.Allowed(tenant, s.compiled.pendingBytes)
+	if taken+needed <= allowed {
 		return nil
 	}
-	return refuse("the request needs %s of memory, the tenant's pending delete requests take %s, and its share is "+
-		"%s of the %s allowed: simplify the query, wait until requests are processed, or give the members more memory",
-		bytesize.FormatIEC(needed), bytesize.FormatIEC(taken), bytesize.FormatIEC(share),
-		bytesize.FormatIEC(s.maxMemory))
+	return refuse("the request needs %s of memory, and the tenant's pending delete requests take %s of the %s "+
+		"allowed: simplify the query, wait until requests are processed, or give the members more memory",
+		bytesize.FormatIEC(needed), bytesize.FormatIEC(taken), bytesize.FormatIEC(allowed))
 }
 
 // inTurns returns the first request of each tenant, then the second of each, and so on.
