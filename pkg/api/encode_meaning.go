@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/engine"
 )
@@ -41,6 +42,8 @@ type entryMeaning struct {
 		ID    string `json:"id"`
 	} `json:"trace,omitzero"`
 	Attributes []string `json:"attributes,omitempty"`
+	// Level is the level that a search sees, if the stored one is no name of a level, as 50 or E.
+	Level string `json:"level,omitempty"`
 }
 
 func meaningOf(stream labels.Labels, en *engine.LogEntry) *entryMeaning {
@@ -60,6 +63,11 @@ func meaningOf(stream labels.Labels, en *engine.LogEntry) *entryMeaning {
 	}
 	if e.Error != e.Message {
 		m.Error.Field, m.Error.Text = e.Error.Name, e.ErrorText()
+	}
+
+	stored := []byte(cmp.Or(en.Metadata.Get(logline.DetectedLevel), stream.Get(logline.DetectedLevel)))
+	if len(stored) > 0 && logline.LevelOfName(stored) == logline.NoLevel {
+		m.Level = logline.ReadStoredLevel(stored).Of([]byte(en.Line)).String()
 	}
 
 	r := e.Request()

@@ -149,6 +149,7 @@ func parseExceptionFirst(text string) stack {
 			s.thrown = at
 		case s.thrown.len() == 0 && printedError.MatchString(line):
 			s.thrown = span{at.from + printedError.FindStringSubmatchIndex(line)[2], at.to}
+			s.thrown.to = s.thrown.from + len(strings.TrimSuffix(s.thrown.in(text), "] {"))
 		case s.thrown == previous && strings.HasSuffix(previous.in(text), ":"):
 			s.thrown.to = at.to // Rust, for one, writes the message on the next line.
 			if certain == previous {
