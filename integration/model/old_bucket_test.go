@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/home"
 )
 
 // What happens to the store of an earlier period, once that store has only past days and is no home of any state.
@@ -144,7 +145,7 @@ func (w *world) settleState(cfg *config.Config) {
 	state, err := buckets.State()
 	w.must(err)
 	for _, h := range state.Homes() {
-		_, err := h.Settle(context.Background(), "", true)
+		_, err := h.Settle(context.Background(), home.Choice{From: []string{h.Name()}}, true)
 		w.must(err)
 	}
 }

@@ -44,8 +44,6 @@ type place struct {
 	// name is the name for Get. It is empty for the store of rules and for local directories.
 	name  string
 	rules bool
-	// unused is set for a named store that the configuration only defines.
-	unused bool
 }
 
 // same reports whether two places have the same objects.
@@ -85,12 +83,6 @@ func placesOfState(cfg *config.Config) (places, error) {
 		return places{}, err
 	}
 	out.deletes = append([]place{{where: requests, name: cfg.Compactor.DeleteRequestStore}}, logs...)
-	// Release 0.8.0 left no record that leads to a former store of requests.
-	for _, name := range cfg.ObjectStoreNames() {
-		if where, err := cfg.ObjectStore(name); err == nil && name != where.Kind {
-			out.deletes = append(out.deletes, place{where: where, name: name, unused: true})
-		}
-	}
 
 	where, writable, err := cfg.RulerStore()
 	if err != nil {
@@ -207,16 +199,14 @@ func (b *Buckets) openPlaces(all []place) (out []home.Store, err error) {
 		case p.rules:
 			bucket, err = b.Rules(p.where)
 		case p.name != "":
-			if bucket, _, err = b.Get(p.name); err != nil && p.unused {
-				continue // No member can have written to a store that cannot be opened with these settings.
-			}
+			bucket, _, err = b.Get(p.name)
 		default:
 			bucket, err = b.openDirectory(p.where.Root())
 		}
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, home.Store{Bucket: bucket, Private: p.private(), Unused: p.unused})
+		out = append(out, home.Store{Bucket: bucket, Private: p.private()})
 	}
 	return out, nil
 }

@@ -97,3 +97,16 @@ func TestRulesOfDirectoriesReachTheBucket(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "3:00AM", string(latest))
 }
+
+// A named store that nothing uses has the state of another installation, or cannot be read.
+func TestUnusedStorePutsNoStateInDoubt(t *testing.T) {
+	for _, record := range []string{`{"version":1,"id":"other","state":"home"}`, `{"version":99}`} {
+		t.Chdir(t.TempDir())
+		writeFile(t, "spare/"+home.Prefix+"deletes.home", record)
+		const spare = "storage_config: {named_stores: {filesystem: {spare: {directory: spare}}}}\n"
+		state, err := openBuckets(t, spare+periodsIn("filesystem")).State()
+		require.NoError(t, err)
+		home.Start(t.Context(), home.Cluster{}, state.Deletes)
+		require.NoError(t, state.Deletes.Unsettled())
+	}
+}

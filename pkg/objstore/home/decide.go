@@ -166,8 +166,7 @@ func (s *survey) homeIsMissing() error {
 	return fmt.Errorf("the state went to %s, which does not have it for this cluster", f.To)
 }
 
-// ownerIsUnknown applies if another store is a home that this installation may have had under another cluster label, or
-// in a store that it no longer uses.
+// ownerIsUnknown applies if another store is a home that this installation may have had under another cluster label.
 func (s *survey) ownerIsUnknown() error {
 	if len(s.strangers) == 0 {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -254,7 +255,7 @@ func (m *member) requireReadOnly() {
 // settle runs the operator's command beside the running process.
 func (m *member) settle(from string, stores ...*server) {
 	m.t.Helper()
-	s, err := m.open(stores...).Settle(m.t.Context(), from, true)
+	s, err := m.open(stores...).Settle(m.t.Context(), Choice{From: strings.Fields(from)}, true)
 	require.NoError(m.t, err)
 	require.NotNil(m.t, s)
 	time.Sleep(time.Minute)

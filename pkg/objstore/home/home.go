@@ -48,8 +48,6 @@ type Store struct {
 	objstore.Bucket
 	// Private is set for a directory that is only for this state, so that each member may have its own.
 	Private bool
-	// Unused is set for a store that the configuration only defines. It may belong to anybody.
-	Unused bool
 }
 
 // position says where the state is read. Its fields do not change, except for checked.
@@ -169,6 +167,8 @@ func (h *Home) isCurrent(ctx context.Context, at *position) (bool, error) {
 		_, _ = h.createRecord(ctx, at.bucket, at.record)
 	case !r.same(&at.record) || at.unread != nil:
 		return false, nil
+	case r.State == stateHome && r.hadLabel(h.cfg.Cluster) && h.cluster.Load() != nil:
+		_ = h.relabel(ctx, at.bucket, &r) // After a failure the next reading tries again.
 	}
 	at.checked.Store(&began)
 	return true, nil

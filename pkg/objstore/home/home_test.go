@@ -175,7 +175,7 @@ func TestDoubtChangesNothingUntilItIsSettled(t *testing.T) {
 			other := newInstallation(t, "other", false).member("one")
 			other.restart(old)
 			other.put("a")
-		}, "", nil},
+		}, "next", nil},
 		{"next has no state, but old has some", func(t *testing.T, _ *member, old, _ *server) {
 			put(t, old, "a")
 		}, "old", []string{"a"}},
@@ -191,7 +191,7 @@ func TestDoubtChangesNothingUntilItIsSettled(t *testing.T) {
 			time.Sleep(time.Hour)
 			m.requireDoubt(c.reason)
 			m.requireDoubt(SettleCommand)
-			_, err := m.open(next, old).Settle(t.Context(), c.from, false)
+			_, err := m.open(next, old).Settle(t.Context(), Choice{From: []string{c.from}}, false)
 			require.NoError(t, err)
 			require.Equal(t, before, contents(t, old, next))
 			if m.Put(t.Context(), kind.Prefix+"meanwhile", nil) == nil {

@@ -111,8 +111,8 @@ func (h *Home) claim(ctx context.Context, s *survey) (r record, err error) {
 	case r.State != stateHome:
 		r = record{ID: rand.Text(), State: stateHome}
 		err = h.writeRecord(ctx, f.Bucket, r)
-	case r.Cluster == "" && h.cfg.Cluster != "": // A single store has grown into a cluster.
-		err = h.writeRecord(ctx, f.Bucket, r)
+	case r.Cluster != h.cfg.Cluster:
+		err = h.relabel(ctx, f.Bucket, &r)
 	}
 	if takesNoWrites(err) {
 		return f.record, nil
@@ -127,7 +127,7 @@ func (h *Home) point(ctx context.Context, s *survey, home *record) (err error) {
 	for _, f := range s.all[1:] {
 		mayReplace := f.State == "" || f.To != "" && (f.ours || f.ID == home.ID)
 		isRight := f.ours && f.ID == home.ID && f.To == name
-		if f.err == nil && mayReplace && !isRight && !f.Private && !f.Unused && !s.configured.Private {
+		if f.err == nil && mayReplace && !isRight && !f.Private && !s.configured.Private {
 			pointer := record{ID: home.ID, Epoch: home.Epoch, State: cmp.Or(f.State, stateElsewhere), To: name}
 			f.err = h.writeRecord(ctx, f.Bucket, pointer)
 		}

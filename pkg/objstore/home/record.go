@@ -38,6 +38,8 @@ type record struct {
 	// Cluster and Member are the cluster label and the name of the writer.
 	Cluster string `json:"cluster,omitempty"`
 	Member  string `json:"member,omitempty"`
+	// Former are the labels that a home had before Cluster, oldest first (labels.go).
+	Former []string `json:"former,omitempty"`
 	// Migrated has the hashes of the items that each source of a migration had last, by the name of the source.
 	Migrated map[string]map[string]string `json:"migrated,omitempty"`
 }

@@ -62,8 +62,7 @@ func (h *Home) survey(ctx context.Context) *survey {
 
 func (h *Home) lookAtNamedStores(ctx context.Context) *survey {
 	s := &survey{configured: h.look(ctx, h.configured())}
-	atHome := s.configured.State == stateHome
-	others := slices.DeleteFunc(slices.Clone(h.cfg.Stores[1:]), func(st Store) bool { return st.Unused && atHome })
+	others := h.cfg.Stores[1:]
 	s.all = append([]*finding{s.configured}, make([]*finding, len(others))...)
 	var reads sync.WaitGroup
 	for i, store := range others {
@@ -74,22 +73,39 @@ func (h *Home) lookAtNamedStores(ctx context.Context) *survey {
 	return s
 }
 
-// followRecords adds the stores to which the records of this installation lead.
+// followRecords adds the stores to which the records of this installation lead. No other store that the configuration
+// only defines is read: it may belong to anybody.
 func (h *Home) followRecords(ctx context.Context, s *survey) {
 	for i := 0; i < len(s.all); i++ {
 		from := s.all[i]
-		if !from.ours || from.To == "" {
+		// This installation may have written the record of a current store under another label.
+		mayBeOurs := from.ours || from == s.configured || from == s.index
+		if !mayBeOurs || from.To == "" {
 			continue
 		}
-		if to := s.named(from.To); to != nil {
-			to.ours = to.ours || to.ID == from.ID
-		} else if b := h.cfg.Open(from.To); b != nil {
-			s.all = append(s.all, h.look(ctx, Store{Bucket: b}))
+		if to := h.include(ctx, s, from.To); to != nil && from.ours && to.ID == from.ID {
+			to.ours = true
 		}
 	}
 }
 
+// include returns the finding in the store with a name, which it adds to the survey if necessary. It returns nil if the
+// configuration does not define that store.
+func (h *Home) include(ctx context.Context, s *survey, name string) *finding {
+	if f := s.named(name); f != nil {
+		return f
+	}
+	b := h.cfg.Open(name)
+	if b == nil {
+		return nil
+	}
+	f := h.look(ctx, Store{Bucket: b})
+	s.all = append(s.all, f)
+	return f
+}
+
 func (s *survey) findHolders() {
+	s.holders, s.strangers = nil, nil
 	for _, f := range s.all {
 		switch {
 		case !s.holds(f):
@@ -104,7 +120,7 @@ func (s *survey) findHolders() {
 // readItemsThatDecide reads the items of the stores whose records do not say enough.
 func (h *Home) readItemsThatDecide(ctx context.Context, s *survey) {
 	for _, f := range s.all {
-		if f.err == nil && (f == s.configured || f.State == "" && !f.Private && !f.Unused) {
+		if f.err == nil && (f == s.configured || f.State == "" && !f.Private) {
 			h.lookAtItems(ctx, f)
 		}
 	}
@@ -121,7 +137,7 @@ func (h *Home) look(ctx context.Context, store Store) *finding {
 	f := &finding{Store: store}
 	f.record, f.err = h.readRecord(ctx, store.Bucket)
 	hadNoLabel := store.Private && f.Cluster == "" // A member keeps its directory when it joins a cluster.
-	f.ours = f.State != "" && !store.Unused && (f.Cluster == h.cfg.Cluster || hadNoLabel)
+	f.ours = f.State != "" && (f.Cluster == h.cfg.Cluster || f.hadLabel(h.cfg.Cluster) || hadNoLabel)
 	return f
 }
 
@@ -130,6 +146,11 @@ func (h *Home) lookAtItems(ctx context.Context, f *finding) {
 	if objstore.IsDenied(f.err) && f.Name() != h.configured().Name() {
 		f.err = nil // No member has written items that the credentials do not cover.
 	}
+	h.findOldCopy(ctx, f)
+}
+
+// findOldCopy sets oldCopy for a store whose items have been read.
+func (h *Home) findOldCopy(ctx context.Context, f *finding) {
 	f.oldCopy = f.State == stateArriving
 	hadState := f.State == stateLeft || f.State == stateHome
 	if f.err == nil && f.State == stateElsewhere && f.ours {

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -15,7 +16,7 @@ import (
 // SettleState returns the command `settle-state`.
 func SettleState() *cli.Command {
 	var t target
-	var from string
+	var choice home.Choice
 	var write bool
 	return &cli.Command{
 		Name:    "settle-state",
@@ -25,9 +26,12 @@ When the configuration names another store for some state, the members carry tha
 and their records agree. Otherwise they copy nothing, carry out no delete request, and warn.
 
 Without -write this command shows why, which stores have state, and what it would do. With -write the configured store
-becomes the home of each kind of state that is in doubt. It gets the state of the store named by -from, or else the
+becomes the home of each kind of state that is in doubt. It gets the state of the stores named by -from, or else the
 state that the members read meanwhile. That state replaces an old copy there, and joins any other state. Nothing is
 removed from other stores. The members may keep running.
+
+If that would give up state that can be read, -write changes nothing until -from or -discard names its store. A -from
+that names only the configured store discards all others. Of two versions of a rule group or a query, the later stays.
 
 If the state is in a store that the configuration no longer defines, define that store again instead. Or run logstore
 migrate with both configurations. With -write that state is given up.
@@ -36,7 +40,16 @@ migrate with both configurations. With -write that state is given up.
   logstore settle-state -config.file=loki.yaml -from='s3 http://minio:9000/logs' -write`,
 		Flags: func(set *flag.FlagSet) {
 			t.flags(set)
-			set.StringVar(&from, "from", "", "`name` of the store whose state is carried over, as the dry run shows it")
+			stores := func(flagName, usage string, names *[]string) {
+				set.Func(flagName, usage+"; may be repeated", func(name string) error {
+					if name != "" {
+						*names = append(*names, name)
+					}
+					return nil
+				})
+			}
+			stores("from", "`name` of a store whose state is carried over, as the dry run shows it", &choice.From)
+			stores("discard", "`name` of a store whose state is given up", &choice.Discard)
 			set.BoolVar(&write, "write", false, "settle the state")
 		},
 		Run: func(ctx context.Context, o *cli.IO, _ []string) error {
@@ -49,14 +62,13 @@ migrate with both configurations. With -write that state is given up.
 			if err != nil {
 				return err
 			}
-			// The dry run comes first, so that a misspelt name gives up no state.
-			settled, err := settleAll(ctx, state.Homes(), from, false)
-			hasFrom := func(s *home.Settlement) bool { _, ok := s.Stores[from]; return ok }
-			if err == nil && from != "" && len(settled) > 0 && !slices.ContainsFunc(settled, hasFrom) {
-				return cli.Usagef("-from must name a store that can be read; run the command without it to see them")
+			// The dry run comes first, so that no kind of state changes if the choice is wrong for any.
+			settled, err := settleAll(ctx, state.Homes(), choice, false)
+			if err == nil && len(settled) > 0 {
+				err = checkChoice(choice, settled, write)
 			}
 			if err == nil && write {
-				settled, err = settleAll(ctx, state.Homes(), from, true)
+				settled, err = settleAll(ctx, state.Homes(), choice, true)
 			}
 			if err != nil {
 				return err
@@ -67,10 +79,35 @@ migrate with both configurations. With -write that state is given up.
 	}
 }
 
-func settleAll(ctx context.Context, homes []*home.Home, from string, write bool) ([]*home.Settlement, error) {
+// checkChoice returns an error if the operator has named a wrong store, or has to name another one before a write.
+func checkChoice(choice home.Choice, settled []*home.Settlement, write bool) error {
+	readable, others := map[string]bool{}, map[string]bool{}
+	var refusals []error
+	for _, s := range settled {
+		for name := range s.Stores {
+			readable[name], others[name] = true, others[name] || name != s.Home
+		}
+		if write {
+			refusals = append(refusals, s.Refusal())
+		}
+	}
+	for _, name := range choice.From {
+		if !readable[name] {
+			return cli.Usagef("-from must name a store that can be read; run the command without it to see them")
+		}
+	}
+	for _, name := range choice.Discard {
+		if !others[name] || slices.Contains(choice.From, name) {
+			return cli.Usagef("-discard must name a store that the dry run shows, but not the home or one of -from")
+		}
+	}
+	return errors.Join(refusals...)
+}
+
+func settleAll(ctx context.Context, homes []*home.Home, choice home.Choice, write bool) ([]*home.Settlement, error) {
 	all := []*home.Settlement{}
 	for _, h := range homes {
-		s, err := h.Settle(ctx, from, write)
+		s, err := h.Settle(ctx, choice, write)
 		if err != nil {
 			return nil, err
 		}
@@ -106,6 +143,12 @@ func describeSettled(settled []*home.Settlement, written bool) *text {
 			fmt.Fprintf(out, "  home: %s, with the items that it has\n", s.Home)
 		} else {
 			fmt.Fprintf(out, "  home: %s, with the items of %s\n", s.Home, s.From)
+		}
+		for _, store := range s.Discarded {
+			fmt.Fprintf(out, "  given up: the items of %s\n", store)
+		}
+		for _, store := range s.Undecided {
+			fmt.Fprintf(out, "  -write needs -from='%s' or -discard='%[1]s'\n", store)
 		}
 	}
 	switch {
