@@ -46,6 +46,8 @@ type StorageReport struct {
 	Facts [][2]string `json:"facts"`
 	// Unsettled says for each kind of state whose home is in doubt why it is.
 	Unsettled []string `json:"unsettled,omitempty"`
+	// Unshared names the state in directories that the members do not share, and what to do about it.
+	Unshared []string `json:"unshared,omitempty"`
 }
 
 func (a *API) reportRoutes() {

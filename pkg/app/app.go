@@ -119,6 +119,7 @@ type App struct {
 	states   server.States
 	writable writable
 	stopping stopRequest
+	unshared *unsharedState
 	// mayMissDeletes is set until the peers are expected to send this member their new delete requests.
 	mayMissDeletes atomic.Bool
 	// tasks run in the background for requests that do not wait for them.

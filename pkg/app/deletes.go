@@ -21,6 +21,7 @@ var (
 // newDeletes builds the store of delete requests. Without retention no compactor processes requests and the API takes
 // none, but those that were pending when retention was turned off still hide their lines.
 func (a *App) newDeletes() (err error) {
+	a.unshared = &unsharedState{app: a, wake: make(chan struct{}, 1)}
 	cfg := a.set.Deletes
 	cfg.PurgeAfter = a.set.Compactor.DeleteDelay / 2 // A request may wait for two purges.
 	var registry prometheus.Registerer
@@ -95,6 +96,7 @@ func (a *App) onDeleteBroadcast(ctx context.Context, message []byte) (cluster.No
 	if len(message) == 0 {
 		a.store.SkipIndexes().ListAgain() // The leader may have processed a request, which replaces bundles.
 	}
+	defer a.unshared.compareSoon()
 	return cluster.None{}, a.requests.OnBroadcast(ctx, message)
 }
 
@@ -117,5 +119,7 @@ func (a *App) pollWhileUnknown(ctx context.Context) {
 			rounds++
 		}
 	}
+	a.unshared.compareRequests(ctx)
+	a.unshared.compareSoon()
 	a.mayMissDeletes.Store(false)
 }

@@ -27,5 +27,6 @@ func (a *App) storageReport(ctx context.Context) (*api.StorageReport, error) {
 		Tables:      tables,
 		Facts:       facts,
 		Unsettled:   a.unsettledState(),
+		Unshared:    a.unshared.reasons(),
 	}, err
 }

@@ -48,6 +48,7 @@ func (a *App) peerDown() {
 func (a *App) peerUp() {
 	a.shipper.Refresh()
 	a.ring.Rejoin()
+	a.unshared.compareSoon()
 	if a.deletes != nil {
 		a.deletes.Poll() // Its broadcasts were lost meanwhile.
 	}

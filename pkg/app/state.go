@@ -12,11 +12,21 @@ import (
 )
 
 // callStateHome exchanges the views of two members on where a kind of state lives.
-var callStateHome = cluster.Call[home.View, home.View]{
+var callStateHome = cluster.Call[stateView, stateView]{
 	Name:     "state-home",
-	Question: cluster.JSON[home.View](),
-	Answer:   cluster.JSON[home.View](),
+	Question: cluster.JSON[stateView](),
+	Answer:   cluster.JSON[stateView](),
 	Timeout:  2 * time.Second,
+}
+
+// stateView is a home.View with the fields by which members compare their directories (unshared_state.go). Release
+// 0.9.0 ignores these fields.
+type stateView struct {
+	home.View
+	// Compare asks for Contents. With Reread the peer reads its delete requests first.
+	Compare  bool           `json:"compare,omitempty"`
+	Reread   bool           `json:"reread,omitempty"`
+	Contents *stateContents `json:"contents,omitempty"`
 }
 
 // startState finds the state, and carries it over if this process runs alone.
@@ -43,6 +53,9 @@ func (a *App) runState(ctx context.Context) error {
 			jobs.Go(func() { h.Run(ctx) })
 		}
 	}
+	if a.set.Clustered {
+		jobs.Go(func() { a.unshared.run(ctx) })
+	}
 	if a.mayMissDeletes.Load() {
 		jobs.Go(func() { a.pollWhileUnknown(ctx) })
 	}
@@ -52,6 +65,7 @@ func (a *App) runState(ctx context.Context) error {
 // stateMoved makes the components that poll the state read it again.
 func (a *App) stateMoved() {
 	a.requests.Poll()
+	a.unshared.compareSoon()
 	a.ruler.Changed("periodic")
 }
 
@@ -66,27 +80,36 @@ func (a *App) unsettledState() (reasons []string) {
 }
 
 func (a *App) askStateHome(ctx context.Context, own home.View) (views []home.View, silent []string) {
-	for _, peer := range callStateHome.Ask(ctx, a.members, cluster.Processes, own) {
+	for _, peer := range callStateHome.Ask(ctx, a.members, cluster.Processes, stateView{View: own}) {
 		switch {
 		case peer.Err != nil:
 			silent = append(silent, peer.Member.ID)
 		case len(peer.Value.Stores) > 0: // A peer that only reads rules from files has no view on rules.
-			views = append(views, peer.Value)
+			views = append(views, peer.Value.View)
 		}
 	}
 	return views, silent
 }
 
-func (a *App) answerStateHome(_ context.Context, peer home.View) (home.View, error) {
+func (a *App) answerStateHome(ctx context.Context, peer stateView) (stateView, error) {
 	if len(peer.Stores) == 0 {
-		return home.View{}, fmt.Errorf("the view of %s names no store", peer.Member)
+		return stateView{}, fmt.Errorf("the view of %s names no store", peer.Member)
 	}
 	for _, h := range a.state.Homes() {
-		if h.Kind() == peer.Kind {
-			return h.Answer(peer), nil
+		if h.Kind() != peer.Kind {
+			continue
 		}
+		own := stateView{View: h.Answer(peer.View)}
+		if peer.Compare {
+			return a.unshared.describe(ctx, h, own, peer.Reread)
+		}
+		if peer.News && h == a.state.Deletes {
+			a.requests.Poll() // The peer may have added the requests of its directory.
+			a.unshared.compareSoon()
+		}
+		return own, nil
 	}
-	return home.View{}, nil
+	return stateView{}, nil
 }
 
 // runCompactor runs the compactor and the inventory of the bucket.

@@ -89,7 +89,7 @@ func (c *Config) validateStores(add addError) {
 			add(path, "%s", err)
 		}
 	}
-	if own := &c.Logstore; (own.MaxBytes > 0 || own.MaxDiskPercent > 0) && !c.Storage.usesDirectory(c) {
+	if own := &c.Logstore; (own.MaxBytes > 0 || own.MaxDiskPercent > 0) && !c.usesDirectory() {
 		add("logstore.max_bytes", "max_bytes and max_disk_percent bound filesystem stores, and no period has one")
 	}
 	seen := map[string]bool{}
@@ -179,12 +179,10 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 	if n := life.Ring.ReplicationFactor; n > 1 && !gossip {
 		warn("replication_factor is %d, and the ring is in memory: a member alone keeps one copy", n)
 	}
-	if gossip && c.Storage.usesDirectory(c) {
-		warn("the ring has several members, and the object store is a directory: all members must share it")
-	}
-	if gossip && c.onlyDeletesUseDirectory() {
-		warn("compactor.delete_request_store is a directory: members that do not share it show deleted lines. " +
-			"Save the output of logstore delete list for each member, remove the key, and repeat any missing request")
+	w = append(w, c.DirectoryWarnings()...)
+	usesRuler := isSet("ruler.enable_api") || c.Ruler.AlertmanagerURL != "" || c.Ruler.RemoteWrite.Enabled
+	if gossip && usesRuler && c.onlyRulesUseDirectory() {
+		warn("the API saves rules to a directory: members that do not share it have different rules. %s", CureForRules)
 	}
 	if !c.Compactor.RetentionEnabled && (c.Limits.RetentionPeriod > 0 || len(c.Limits.RetentionStream) > 0) {
 		warn("limits_config.retention_period and retention_stream delete nothing while compactor.retention_enabled is false")
@@ -206,19 +204,4 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 		warn("ruler.enable_sharding with ruler.ring in memory: each member would evaluate all rules; they are shared by the members' ring")
 	}
 	return w
-}
-
-// onlyDeletesUseDirectory reports whether delete requests are kept in a directory although all logs are in buckets.
-func (c *Config) onlyDeletesUseDirectory() bool {
-	store, err := c.ObjectStore(c.Compactor.DeleteRequestStore)
-	return err == nil && store.Kind == KindFilesystem && !c.Storage.usesDirectory(c)
-}
-
-func (s *Storage) usesDirectory(c *Config) bool {
-	for _, name := range c.Schema.stores() {
-		if store, err := c.ObjectStore(name); err == nil && store.Kind == KindFilesystem {
-			return true
-		}
-	}
-	return false
 }

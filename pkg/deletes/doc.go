@@ -35,7 +35,8 @@
 // processed (package watermark), and the caches some time after it (purge.go).
 //
 // If a store cannot read the requests, it applies the last ones that it read, and reports that there may be others.
-// After a restart it has them from a snapshot on the local disk (snapshot.go).
+// After a restart it has them from a snapshot on the local disk (snapshot.go). It reports the same for a tenant with a
+// request that only another member can read (unshared.go).
 //
 // Limits: members broadcast new requests. A member that misses the message finds the request at its next poll
 // (poll.go). For label and series queries QueryFilter reads no lines. So a stream of which all lines are

@@ -96,6 +96,45 @@ func (i Items) Write(ctx context.Context, b objstore.Bucket, put map[string]home
 	return p.removeEvents(ctx)
 }
 
+// Add implements home.Items. It writes events, because only the leader may write the table of a home. An event cannot
+// say that a request is processed, so such a request is left out: its lines are gone, or hidden by its rewrite.
+func (Items) Add(ctx context.Context, b objstore.Bucket, items map[string]home.Item) error {
+	for key, item := range items {
+		var err error
+		if isRewrite(key) {
+			err = b.Put(ctx, key, item.Body)
+		} else {
+			err = addIfPending(ctx, b, item)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return objstore.Sync(ctx, b)
+}
+
+func addIfPending(ctx context.Context, b objstore.Bucket, request home.Item) error {
+	var parts []carriedPart
+	if err := json.Unmarshal(request.Body, &parts); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(parts, func(p carriedPart) bool { return p.State != Processed }) {
+		return nil
+	}
+	first := parts[0]
+	e := &event{
+		Tenant:     first.Tenant,
+		ID:         first.ID,
+		Created:    first.Created,
+		Query:      first.Query,
+		Generation: time.Now().UnixNano(),
+	}
+	for _, p := range parts {
+		e.Parts = append(e.Parts, timeRange{Start: p.Start, End: p.End})
+	}
+	return e.put(ctx, b)
+}
+
 // replace replaces a request by the body of an item, or removes the request if the body is nil.
 func (t *requestTable) replace(id string, body []byte, now time.Time) error {
 	var parts []carriedPart

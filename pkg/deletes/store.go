@@ -143,6 +143,8 @@ type Store struct {
 	unread error
 	// readAt is when the last successful read began.
 	readAt time.Time
+	// remote are the requests that this store knows only from other members (unshared.go).
+	remote remoteRequests
 }
 
 // view has the filters of a tenant's requests.
@@ -169,6 +171,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		refreshing: make(chan struct{}, 1), current: newTable(),
 		views: map[string]*view{}, processed: map[string]time.Time{}, compiled: newCompiledParts(),
 	}
+	s.remote = remoteRequests{}
 	s.purge, s.purgeWanted = deps.Purge, make(chan struct{}, 1)
 	s.unsettled, s.maxMemory = deps.Unsettled, membudget.NewQuota()
 	if s.now == nil {
@@ -237,6 +240,7 @@ func (s *Store) OnBroadcast(ctx context.Context, message []byte) error {
 	}
 	defer release()
 	if s.events[e.key()] == nil {
+		s.noteBroadcast(e)
 		s.note(e)
 	}
 	return nil
@@ -260,6 +264,7 @@ func (s *Store) refresh(ctx context.Context) error {
 		s.loadSnapshot()
 	}
 	if changed || !s.asked {
+		s.markMissing()
 		s.rebuildViews()
 	}
 	if err != nil && !s.asked {
@@ -275,6 +280,7 @@ func (s *Store) refresh(ctx context.Context) error {
 	}
 	if err == nil {
 		s.readAt = began
+		s.forgetFoundLocked()
 	}
 	return err
 }
@@ -448,9 +454,13 @@ func (s *Store) Generation(tenant string) string {
 	if s.Unsettled() != nil && s.mayLackRequestsLocked() {
 		return "unsettled" // No result is cached under it, so that each answer has the warning.
 	}
+	prefix := ""
+	if s.remote.isMissing(tenant) {
+		prefix = "unshared" // Results from before the missing request must not come from the cache.
+	}
 	v := s.views[tenant]
 	if v == nil {
-		return ""
+		return prefix
 	}
 	digest := v.digest + xxhash.Sum64String(strconv.FormatInt(s.current.generations[tenant], 10))
 	for _, name := range v.lingering {
@@ -458,7 +468,7 @@ func (s *Store) Generation(tenant string) string {
 			digest += xxhash.Sum64String(name)
 		}
 	}
-	return strconv.FormatUint(digest, 10)
+	return prefix + strconv.FormatUint(digest, 10)
 }
 
 // Filters returns the filters for queries of a tenant: all parts that are not processed, and processed ones for the old
@@ -475,7 +485,7 @@ func (s *Store) KnownFilters(tenant string) Filters {
 	if s.limits.For(tenant).DeletionMode == limits.DeletionDisabled {
 		return Filters{}
 	}
-	f := Filters{now: s.now(), Unread: s.mayLackRequestsLocked()}
+	f := Filters{now: s.now(), Unread: s.mayLackRequestsLocked() || s.remote.isMissing(tenant)}
 	if v := s.views[tenant]; v != nil {
 		f.waiting, f.replaced = v.waiting, v.replaced
 		f.emptied = v.emptied

@@ -166,7 +166,7 @@ func (b *Buckets) State() (*State, error) {
 		places []place
 		home.Config
 	}{
-		{&s.Deletes, at.deletes, home.Config{Name: "deletes", Items: requests}},
+		{&s.Deletes, at.deletes, home.Config{Name: "deletes", Items: requests, Directories: b.directories}},
 		{&s.Retention, at.index, home.Config{Name: retention.Name, Items: retention}},
 		{&s.SavedQueries, at.index, home.Config{Name: saved.Name, Items: saved}},
 		{&s.Rules, at.rules, home.Config{Name: rules.Name, Items: rules}},
@@ -231,6 +231,23 @@ func (b *Buckets) defined(name string) objstore.Bucket {
 		}
 	}
 	return nil
+}
+
+// directories returns the directories of storage_config by their names there, if each member may have its own.
+func (b *Buckets) directories() map[string]objstore.Bucket {
+	if b.cfg.Ingester.Lifecycler.Ring.KVStore.Store != config.RingMemberlist {
+		return nil
+	}
+	all := map[string]objstore.Bucket{}
+	for _, alias := range b.cfg.ObjectStoreNames() {
+		if where, err := b.cfg.ObjectStore(alias); err != nil || where.Shared() {
+			continue
+		}
+		if bucket, _, err := b.Get(alias); err == nil {
+			all[alias] = bucket
+		}
+	}
+	return all
 }
 
 // distinct returns the places without those that have the objects of an earlier one.

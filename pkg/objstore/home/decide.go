@@ -20,6 +20,8 @@ const (
 	stay action = iota
 	// move carries the state from its only holder to the configured store.
 	move
+	// add carries the items that a move has left on this member's disk to the configured store.
+	add
 	// halt changes nothing.
 	halt
 )
@@ -33,6 +35,7 @@ var decisions = []struct {
 	{(*survey).recordIsForbidden, stay},
 	{(*survey).configuredIsUnreadable, halt},
 
+	{func(s *survey) error { return appliesIf(s.remainder != nil) }, add},
 	{(*survey).homeHasRival, halt},
 	{func(s *survey) error { return appliesIf(s.isAtHome()) }, stay},
 

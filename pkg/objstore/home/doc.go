@@ -24,5 +24,7 @@
 // of them want the same home (peers.go). A member that has missed a move finds it in the record, which it reads again
 // before it uses the state.
 //
+// If the old store is a directory, each member may have had its own. The others then add their items (directories.go).
+//
 // Lock order: acting, deciding. Both serialize I/O.
 package home

@@ -119,6 +119,8 @@ type member struct {
 	defined []*server
 	// index is the store whose record points to the home, if it is set.
 	index *server
+	// directory is the store that the configuration calls filesystem, if it is set.
+	directory *server
 	*process
 }
 
@@ -148,6 +150,12 @@ func (m *member) open(stores ...*server) *process {
 		cfg.Stores = append(cfg.Stores, Store{Bucket: objstore.Guarded(client{s, p})})
 	}
 	defined := m.defined
+	if directory := m.directory; directory != nil {
+		defined = append(slices.Clip(defined), directory)
+		cfg.Directories = func() map[string]objstore.Bucket {
+			return map[string]objstore.Bucket{"filesystem": client{directory, p}}
+		}
+	}
 	cfg.Open = func(name string) objstore.Bucket {
 		if i := slices.IndexFunc(defined, func(s *server) bool { return s.name == name }); i >= 0 {
 			return client{defined[i], p}

@@ -38,6 +38,9 @@ type Config struct {
 	Index string
 	// Open returns a store that the configuration defines but does not use, by its name, or nil.
 	Open func(name string) objstore.Bucket
+	// Directories returns the directories among those stores, by their names in the configuration. It is nil unless
+	// members may each have a part of the state in such a directory (directories.go).
+	Directories func() map[string]objstore.Bucket
 
 	// Cluster and Member are the cluster label and the name of this member.
 	Cluster, Member string
@@ -81,6 +84,8 @@ type Home struct {
 	// at is nil until the first survey. It is replaced while deciding is held.
 	at       atomic.Pointer[position]
 	deciding iolock.Mutex
+	// remainderAdded is set once the items of this member's directory are in the home.
+	remainderAdded atomic.Bool
 
 	acting iolock.Mutex
 	// settled is the position in which nothing was left to do, and introduced is set once the peers have been asked.
@@ -120,7 +125,7 @@ func (h *Home) locateLocked(ctx context.Context) (*survey, action) {
 	}
 	at := &position{bucket: from.Bucket, record: from.record, unread: from.err}
 	at.readOnly = todo == halt && !s.takesChanges()
-	at.moving = todo == move && from.State == stateLeft
+	at.moving = todo == add || (todo == move && from.State == stateLeft)
 	switch {
 	case reason == nil:
 	case s.configured.err != nil:

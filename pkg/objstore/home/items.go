@@ -31,6 +31,8 @@ type Items interface {
 	Read(ctx context.Context, b objstore.Bucket) (map[string]Item, error)
 	// Write stores items durably, and removes those with the other keys.
 	Write(ctx context.Context, b objstore.Bucket, put map[string]Item, remove []string) error
+	// Add stores items durably in a home that other members change at the same time.
+	Add(ctx context.Context, b objstore.Bucket, items map[string]Item) error
 	// JournalKey is the key of an object that a store has once release 0.7.0 has mirrored the items there.
 	JournalKey() string
 	// WriteJournal tells release 0.7.0 that a store has got the items of another. After a rollback that release merges
@@ -94,6 +96,11 @@ func (o Objects) Write(ctx context.Context, b objstore.Bucket, put map[string]It
 		return err
 	}
 	return objstore.Sync(ctx, b)
+}
+
+// Add implements Items.
+func (o Objects) Add(ctx context.Context, b objstore.Bucket, items map[string]Item) error {
+	return o.Write(ctx, b, items, nil)
 }
 
 // changes turn the items of a store into other ones.

@@ -41,6 +41,7 @@ func (h *Home) move(ctx context.Context, from, to *finding) error {
 	if err := h.markDeparture(ctx, from, &next); err != nil {
 		return err
 	}
+	next.Origin = h.originOf(ctx, from)
 	// Only now are the items final.
 	items, err := h.readItems(ctx, from.Bucket)
 	if err != nil {

@@ -31,7 +31,8 @@ type View struct {
 	News bool `json:"news,omitempty"`
 }
 
-func (h *Home) view() View {
+// View returns this member's view.
+func (h *Home) View() View {
 	v := View{Kind: h.cfg.Name, Member: h.cfg.Member, Store: h.Name()}
 	for _, s := range h.cfg.Stores {
 		v.Stores = append(v.Stores, s.Name())
@@ -48,7 +49,7 @@ func (h *Home) Answer(peer View) View {
 		at.checked.Store(nil)
 		h.wakeUp()
 	}
-	return h.view()
+	return h.View()
 }
 
 // ask tells the peers this member's view, and returns theirs.
@@ -57,7 +58,7 @@ func (h *Home) ask(ctx context.Context, news bool) (views []View, silent []strin
 	if c.Ask == nil {
 		return nil, nil
 	}
-	own := h.view()
+	own := h.View()
 	own.News = news
 	return c.Ask(ctx, own)
 }

@@ -40,6 +40,8 @@ type record struct {
 	Member  string `json:"member,omitempty"`
 	// Former are the labels that a home had before Cluster, oldest first (labels.go).
 	Former []string `json:"former,omitempty"`
+	// Origin is set in a home to which a cluster has moved its state from a directory.
+	Origin origin `json:"origin,omitzero"`
 	// Migrated has the hashes of the items that each source of a migration had last, by the name of the source.
 	Migrated map[string]map[string]string `json:"migrated,omitempty"`
 }

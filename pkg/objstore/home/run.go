@@ -95,6 +95,13 @@ func (h *Home) step(ctx context.Context) error {
 		s, todo = h.locate(ctx)
 		h.ask(ctx, true)
 	}
+	if todo == add {
+		if err := h.addRemainder(ctx, s); err != nil {
+			return fmt.Errorf("cannot carry the state over from %s: %w", s.remainder.Name(), err)
+		}
+		s, todo = h.locate(ctx)
+		h.ask(ctx, true)
+	}
 	if todo != stay {
 		return cmp.Or(h.Unsettled(), ctx.Err(), errOvertaken)
 	}

@@ -1,6 +1,7 @@
 package home
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -179,6 +180,9 @@ func (h *Home) settle(ctx context.Context, s *survey, sources []*finding) error 
 		case f.Private && !slices.Contains(sources, f): // The member adds these items when it has a home for them.
 		case slices.Contains(s.holders, f):
 			err = h.markDeparture(ctx, f, &next)
+			if slices.Contains(sources, f) {
+				next.Origin = cmp.Or(h.originOf(ctx, f), next.Origin)
+			}
 		case f == s.index && f.ours:
 			err = h.writeRecord(ctx, f.Bucket, record{ID: next.ID, State: stateElsewhere, To: to.Name()})
 		}

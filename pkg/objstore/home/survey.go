@@ -33,6 +33,8 @@ type survey struct {
 	index *finding
 	// holders are the stores in which the state of this installation lives, and strangers those with any other state.
 	holders, strangers []*finding
+	// remainder is this member's directory, if the home still lacks its items.
+	remainder *finding
 }
 
 func (s *survey) find(is func(*finding) bool) *finding {
@@ -54,6 +56,7 @@ func (h *Home) survey(ctx context.Context) *survey {
 		h.followRecords(ctx, s)
 	}
 	s.findHolders()
+	s.remainder = h.findRemainder(ctx, s)
 	if onlyEmpty := len(s.all) == 1 && s.configured.State == ""; !onlyEmpty && !s.isAtHome() {
 		h.readItemsThatDecide(ctx, s)
 	}
@@ -186,6 +189,9 @@ func (s *survey) isAtHome() bool {
 
 // source returns the store from which the state is read until a move has ended, or a doubt.
 func (s *survey) source() *finding {
+	if s.remainder != nil {
+		return s.remainder
+	}
 	if len(s.holders) == 1 {
 		return s.holders[0]
 	}

@@ -73,6 +73,10 @@ migrate with both configurations. With -write that state is given up.
 			if err != nil {
 				return err
 			}
+			// Answers name this command also if a request is on another member's disk, which it cannot see.
+			for _, warning := range b.cfg.DirectoryWarnings() {
+				o.Notef("%s", warning)
+			}
 			notePendingRequests(o, settled, state.Deletes.Kind())
 			return o.Result(t.json, settled, func(o *cli.IO) error { return describeSettled(settled, write).write(o) })
 		},

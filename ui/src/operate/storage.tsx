@@ -9,7 +9,7 @@ import { inForce, RetentionNotices, retentionState, type Retention } from './ret
 import { Section } from './section';
 
 interface Table { name: string; day: string; store: string; files: number; compacted: boolean; tenants: string[] | null }
-export interface Storage { object_store: string; tables: Table[] | null; facts: [string, string][] | null; unsettled?: string[] }
+export interface Storage { object_store: string; tables: Table[] | null; facts: [string, string][] | null; unsettled?: string[]; unshared?: string[] }
 interface Delete { request_id: string; query: string; start_time: number; end_time: number; status: string; created_at: number; hidden_lines?: number }
 export interface Compactor { owner: boolean; last_run: string; last_success: string; last_error?: string; tables: number; pending_files: number; damaged_objects?: string[]; chunks_marked: Record<string, number> | null; chunks_deleted: Record<string, number> | null; chunks_restored?: number; skip_indexes_left?: { missing: number; outdated: number }; retention?: Retention }
 
@@ -18,7 +18,7 @@ export const useCompactor = () => usePoll((s) => orNone<Compactor | null>(json<C
 
 const sum = (days: Record<string, number> | null) => Object.values(days ?? {}).reduce((a, b) => a + b, 0);
 
-export const storageState = ({ object_store, unsettled }: Storage, c?: Compactor | null): [string, string] => (unsettled?.length ? ['state unsettled', 'bad'] : c?.last_error ? ['compaction failed', 'bad'] : retentionState(c?.retention) ?? [object_store, 'good']);
+export const storageState = ({ object_store, unsettled, unshared }: Storage, c?: Compactor | null): [string, string] => (unsettled?.length ? ['state unsettled', 'bad'] : c?.last_error ? ['compaction failed', 'bad'] : retentionState(c?.retention) ?? (unshared?.length ? ['state not shared', 'odd'] : [object_store, 'good']));
 
 // roleOf says who compacts: one member at a time. The page only knows of the one that is asked, and how many there are.
 export function roleOf({ owner, last_run }: Compactor, members: number): string {
@@ -57,6 +57,7 @@ export function StoragePart({ poll, compactor, members }: { poll: Poll<Storage>;
   return (
     <Section id="storage" title="Storage" about={poll.data && `in ${poll.data.object_store}`} act={<a class="b" href="#/usage">Stored bytes by day</a>} poll={poll}>
       {!!poll.data?.unsettled?.length && <Notice kind="bad"><strong>Some state is unsettled, and may be incomplete.</strong> <ul>{poll.data.unsettled.map((reason) => <li key={reason}>{reason}</li>)}</ul></Notice>}
+      {!!poll.data?.unshared?.length && <Notice kind="odd"><strong>Some state is on the disks of single members.</strong> <ul>{poll.data.unshared.map((reason) => <li key={reason}>{reason}</li>)}</ul></Notice>}
       {compactor?.retention && <RetentionNotices retention={compactor.retention} />}
       {tables.length === 0 ? <p class="none">No index files yet. They are uploaded minutes after the first chunks.</p> : (
         <table class="storage"><thead><tr><th>Day</th><th>Index</th>{tenants && <th class="wide">Tenants</th>}<th class="num">Files</th></tr></thead><tbody>
