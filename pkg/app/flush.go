@@ -22,6 +22,9 @@ func (a *App) flush() (wait func(context.Context) error) {
 		default:
 			a.ledger.Review()
 			a.logger.Info("flushed", "duration", time.Since(begin))
+			if a.compactor != nil {
+				a.compactor.MergeRequests(ctx)
+			}
 		}
 		done <- err
 	})

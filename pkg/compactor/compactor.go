@@ -99,7 +99,7 @@ var ErrUnresponsive = errors.New("a member does not answer")
 
 // Compactor runs compaction, retention and delete requests. It holds the lock and decides when a pass runs and in which
 // order its steps run (pass.go). The caches and schedules that outlast a pass belong to its parts (doc.go). Only
-// Status, Report, OnBehalfOf and MergeFor may be called concurrently.
+// Status, Report, OnBehalfOf, MergeFor and MergeRequests may be called concurrently.
 type Compactor struct {
 	// cfg is shared with the parts, and is immutable.
 	cfg     *Config
@@ -111,6 +111,8 @@ type Compactor struct {
 	next    *nextPass
 	turns   turns
 	writers *writerDeps
+	// merges carries the calls of MergeRequests to Run.
+	merges chan chan struct{}
 
 	tables     *tableStore
 	marks      *markStore
@@ -136,6 +138,7 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		status:  &status{metrics: m},
 		next:    &nextPass{},
 		turns:   turns{cfg: &cfg},
+		merges:  make(chan chan struct{}),
 	}
 	c.buildParts()
 	c.lock = leader.NewLock(cfg.Leader(), leader.Deps{
@@ -195,6 +198,10 @@ func (c *Compactor) Run(ctx context.Context) error {
 			}
 			return nil
 		case <-timer.C:
+		case done := <-c.merges:
+			c.mergeBetweenPasses(ctx)
+			close(done)
+			continue
 		case <-disks.ticks:
 			if !disks.needsPass() {
 				continue

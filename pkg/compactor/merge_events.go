@@ -1,0 +1,43 @@
+package compactor
+
+import (
+	"context"
+	"errors"
+)
+
+// MergeRequests merges new delete requests and cancellations into their table, if this member leads and is between two
+// passes. A flush calls it, so that a backup which copies the index before the events has them, too. The order in
+// docs/backup.md does not rely on that, so a failure is only logged.
+func (c *Compactor) MergeRequests(ctx context.Context) {
+	done := make(chan struct{})
+	select {
+	case c.merges <- done:
+	default:
+		return // A pass may last for hours.
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}
+
+// mergeBetweenPasses does the work of MergeRequests, in the goroutine of Run.
+func (c *Compactor) mergeBetweenPasses(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, stopTime)
+	defer cancel()
+	requests := c.deps.Deletes
+	leads := c.deps.Owner == nil || c.deps.Owner()
+	if !leads || !c.cfg.RetentionEnabled || requests == nil {
+		return
+	}
+	if requests.Unsettled() != nil || !requests.UnmergedEvents(ctx) {
+		return
+	}
+	held, err := c.lock.Acquire(ctx)
+	if err == nil && held {
+		err = requests.MergeEvents(c.lock.Guard(ctx), nil, c.lock.CheckHeld)
+	}
+	if err := errors.Join(err, c.lock.ReleaseShared(ctx)); err != nil {
+		c.deps.Logger.Warn("delete requests not merged, retrying in the next pass", "err", err)
+	}
+}
