@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
 import { chromium, firefox } from 'playwright-core';
+import { watchRows } from './overlap.mjs';
 
 export const store = process.env.UI_URL;
 const flags = ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
@@ -26,6 +27,7 @@ after(async () => {
 // CPU time for as long as the page waits, so a busy machine would get ever busier.
 export async function newPage(options = {}) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce', ...options });
+  await context.addInitScript(watchRows);
   if (process.env.UI_DIST) {
     await context.route(`${store}/ui/**`, (r) => r.fulfill({ path: `${process.env.UI_DIST}/${new URL(r.request().url()).pathname.replace(/^\/ui\//, '') || 'index.html'}` }));
   }

@@ -5,3 +5,4 @@ import './list/rows.mjs';
 import './list/tail.mjs';
 import './list/clicks.mjs';
 import './list/scroll.mjs';
+import './list/heights.mjs';

@@ -112,7 +112,7 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
         </span>
       </div>
       <Virtual items={entries} estimate={small ? 47 : 20} low={low} idOf={(e) => e.id} label="Log lines" reveal={marked ? (e) => e.ts === marked : undefined}
-        shape={`${wrap} ${small} ${grid}`} current={current} onCurrent={(i) => setLast(entries[i].id)} follow={shown} onMove={(i) => { if (open && entries[i].id !== open) show(entries[i]); }} foot={foot}
+        current={current} onCurrent={(i) => setLast(entries[i].id)} follow={shown} onMove={(i) => { if (open && entries[i].id !== open) show(entries[i]); }} foot={foot}
         row={row} />
       {menu && <Menu menu={menu} close={() => setMenu(null)} />}
     </section>

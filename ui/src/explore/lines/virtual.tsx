@@ -9,8 +9,6 @@ interface Props<T> {
   low?: (item: T) => boolean;
   // reveal accepts the item at which a new list begins.
   reveal?: (item: T) => boolean;
-  // shape changes when the rows get other heights than those they had.
-  shape: string;
   // current is the row that has the focus if the list has it. It stays in the document when it is out of sight.
   current: number; onCurrent: (index: number) => void;
   // onMove tells that keys went to another row; follow is a row that comes into sight when it changes, or -1.
@@ -26,18 +24,20 @@ const places = new WeakMap<object, { id: string; above: number }>();
 
 // Virtual is a scrolling list that has only the rows in sight in the document. Rows may be of any height: they are measured
 // when they are shown. What is in sight stays in its place when rows above it turn out higher, or when other rows come before it.
-export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, shape, current, onCurrent, onMove, follow = -1, foot }: Props<T>) {
+//
+// The browser stacks the rows, so they cannot overlap. Measured heights only size the gaps that stand for the absent rows, and an
+// outdated height is corrected when its row is shown again.
+export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, current, onCurrent, onMove, follow = -1, foot }: Props<T>) {
   const box = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ first: 0, last: 60 });
   const [, setMeasured] = useState(0);
-  const known = useRef({ shape, heights: new Map<string, number>() });
-  if (known.current.shape !== shape) known.current = { shape, heights: new Map() };
+  const known = useRef(new Map<string, number>());
   const heights = useMemo(() => {
     const h = new Heights(items.length, estimate);
-    const before = known.current.heights;
+    const before = known.current;
     if (before.size) items.forEach((item, i) => { const height = before.get(idOf(item)); if (height) h.set(i, height); });
     return h;
-  }, [items, estimate, shape]);
+  }, [items, estimate]);
 
   // anchor is the first row in sight, and how much of it is above the edge.
   const anchor = useRef({ id: '', above: 0 });
@@ -54,17 +54,17 @@ export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, sha
     setView((v) => (v.first === first && v.last === last ? v : { first, last }));
   };
 
-  // take notes the heights of rows. Where those above the first row in sight change, what is in sight is scrolled back to its place.
-  const take = (rows: [Element, number][]) => {
+  // measure notes the heights of the rows. Where those above the first row in sight change, what is in sight is scrolled back to its place.
+  const measure = () => {
     const el = box.current;
     if (!el) return;
     const top = heights.at(el.scrollTop);
     let above = 0, changed = false;
-    for (const [r, height] of rows) {
-      const i = Number((r as HTMLElement).dataset.row);
-      const d = height && r.isConnected && i < items.length ? heights.set(i, height) : 0;
+    for (const r of el.querySelectorAll<HTMLElement>('[data-row]')) {
+      const i = Number(r.dataset.row), height = r.matches('.low') ? estimate : r.offsetHeight;
+      const d = height ? heights.set(i, height) : 0;
       if (!d) continue;
-      known.current.heights.set(idOf(items[i]), height);
+      known.current.set(idOf(items[i]), height);
       changed = true;
       if (i < top) above += d;
     }
@@ -73,15 +73,15 @@ export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, sha
     setMeasured((n) => n + 1);
     look();
   };
-  const latest = useRef({ take, look });
-  latest.current = { take, look };
+  const latest = useRef({ measure, look });
+  latest.current = { measure, look };
   const observed = useRef(new WeakSet<Element>());
   const observer = useRef<ResizeObserver | null>(null);
   useLayoutEffect(() => {
     const el = box.current!;
     const seen = new ResizeObserver((all) => {
       if (all.some((x) => x.target === el)) latest.current.look();
-      latest.current.take(all.filter((x) => x.target !== el).map((x) => [x.target, x.borderBoxSize[0].blockSize]));
+      latest.current.measure();
     });
     observer.current = seen;
     seen.observe(el);
@@ -97,16 +97,16 @@ export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, sha
     if (shown >= 0) el.scrollTop = Math.max(0, heights.top(shown) - el.clientHeight / 2);
     else el.scrollTop = same >= 0 ? heights.top(same) + anchor.current.above : 0;
     look();
-  }, [items]);
+  }, [heights]);
 
   const first = Math.min(view.first, items.length), last = Math.min(view.last, items.length);
   const shown = Array.from({ length: last - first }, (_, i) => first + i);
   if (current < first) shown.unshift(current); else if (current >= last && current < items.length) shown.push(current);
 
   useLayoutEffect(() => {
-    // New rows are measured before they are painted; the observer tells when they change.
+    // Rows are measured before they are painted; the observer tells when they change without a render.
     const fresh = [...box.current!.querySelectorAll('[data-row]:not(.low)')].filter((r) => !observed.current.has(r));
-    take(fresh.map((r) => [r, (r as HTMLElement).offsetHeight]));
+    measure();
     for (const r of fresh) { observed.current.add(r); observer.current!.observe(r); }
     // The row that had the focus may be gone, because the list is a new one.
     if (focused.current && document.activeElement === document.body) focus(current);
@@ -150,9 +150,9 @@ export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, sha
     <div class="virtual" ref={box} role="region" aria-label={label} onScroll={look} onKeyDown={keys}
       onFocusIn={(e) => { focused.current = true; const r = (e.target as Element).closest<HTMLElement>('[data-row]'); if (r) onCurrent(Number(r.dataset.row)); }}
       onFocusOut={(e) => { const el = e.target as Element; setTimeout(() => { if (el.isConnected && !box.current?.contains(document.activeElement)) focused.current = false; }); }}>
-      <div role="list" style={{ height: `${heights.top(items.length)}px`, position: 'relative' }}>
-        {shown.map((i) => (
-          <div key={idOf(items[i])} data-row={i} class={low?.(items[i]) ? 'low' : undefined} role="listitem" aria-posinset={i + 1} aria-setsize={items.length} style={{ top: `${heights.top(i)}px` }}>{draw(i)}</div>
+      <div role="list" style={{ minHeight: `${heights.top(items.length)}px`, display: 'flow-root' }}>
+        {shown.map((i, k) => (
+          <div key={idOf(items[i])} data-row={i} class={low?.(items[i]) ? 'low' : undefined} role="listitem" aria-posinset={i + 1} aria-setsize={items.length} style={{ marginTop: `${heights.top(i) - heights.top(k ? shown[k - 1] + 1 : 0)}px` }}>{draw(i)}</div>
         ))}
       </div>
       {foot}
