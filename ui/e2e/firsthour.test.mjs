@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { look } from './axe.mjs';
-import { click, find, nano, newPage, open, push, shot, store } from './browser.mjs';
+import { click, find, go, nano, newPage, open, push, shot, store } from './browser.mjs';
 
 const minute = 60e3;
 const now = Math.floor(Date.now() / minute) * minute - minute;
@@ -128,4 +128,22 @@ test('an alert that ended while Alertmanager was down stays visible', async () =
     .getByText(/^Not delivered:/)
     .waitFor();
   assert.deepEqual(await look(page, 'alert-missed'), []);
+});
+
+test('the range fits the lines unless one was chosen, so a dead service is marked', async () => {
+  await write('stock', 40, 20, () => 'INFO reserved');
+  await open(page, '');
+  await row('stock').getByText(/^silent since/).waitFor();
+  await page.getByText('Last 45 minutes').waitFor();
+  assert.equal(await page.locator('.overview .state').count(), 1);
+  assert.match(await row('calm').locator('.svc').getAttribute('href'), /from=now-45m/);
+  await shot(page, 'young-silent');
+
+  await go(page, 'services?from=now-6h&to=now');
+  await page.getByRole('option', { name: 'the 6 hours before' }).waitFor({ state: 'attached' });
+
+  // With an older line, the empty hours are an outage, which the page must show.
+  await write('old', 2000, 1999, () => 'INFO started');
+  await open(page, '');
+  assert.match(await row('calm').locator('.svc').getAttribute('href'), /from=now-6h/);
 });

@@ -1,6 +1,6 @@
 // Which part of the two ranges of the first page has lines. A young store lacks the beginning.
 import { json, ns } from '../api';
-import { nsToMs } from '../time';
+import { nsToMs, type Range } from '../time';
 import { inScope, scopeSelector } from './scope';
 import type { History, Steps } from './steps';
 
@@ -46,4 +46,14 @@ export async function loadCoverage(
 
   const after = (length: number, until: number) => Math.min(length, Math.max(leastCovered, until - first));
   return { covered: after(elapsed, now), coveredBefore: after(end - start, end - shift), first, last };
+}
+
+const fittedMinutes = [5, 15, 30, 45, 60, 90, 120, 180];
+
+// fittedRange returns a short range that has all lines of a young store. Its finer steps fill the charts, and give the
+// marks enough history. A spare minute keeps the oldest line in the range until the next refresh.
+export function fittedRange({ covered, first, last }: Coverage): Range | undefined {
+  if (first > last) return; // All lines are in the future, where a shorter step may not reach.
+  const minutes = fittedMinutes.find((m) => covered <= (m - 1) * 60e3);
+  if (minutes) return { from: minutes % 60 ? `now-${minutes}m` : `now-${minutes / 60}h`, to: 'now' };
 }

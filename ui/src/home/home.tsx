@@ -9,6 +9,7 @@ import { shortened } from '../toolong';
 import { bytes, count, seconds } from '../units';
 import { amend, type Place } from '../url';
 import { Ask } from './ask';
+import { fittedRange } from './coverage';
 import './home.css';
 import { Empty } from './empty';
 import { type Found, hasComparison, loadNew, NewLines, noneFound } from './newlines';
@@ -16,7 +17,7 @@ import { Charts, Queries } from './queries';
 import { refreshEvery, useRefresh } from './refresh';
 import { inScope, scopeMatchers, scopeSelector } from './scope';
 import { ScopeBar } from './scopebar';
-import { loadOverview, mostServices, type Overview, sum } from './services';
+import { addLatencies, loadCounts, mostServices, type Overview, sum } from './services';
 import { stepsOf } from './steps';
 import { Services } from './table';
 
@@ -32,27 +33,37 @@ const comparisonShare = 0.02;
 
 // HomePage is the first page, which refreshes by itself: new patterns, the services, and the saved queries.
 export function HomePage({ place }: { place: Place }) {
-  const range: Range = { from: place.params.get('from') || 'now-6h', to: place.params.get('to') || 'now' };
+  const chosen = !!(place.params.get('from') || place.params.get('to'));
+  const asked: Range = { from: place.params.get('from') || 'now-6h', to: place.params.get('to') || 'now' };
   const vs = place.params.get('vs') ?? '';
   const scope = scopeMatchers();
   // request is equal for addresses that show the same.
-  const request = JSON.stringify([range, vs, scope]);
-  const [seen, setSeen] = useState<Overview & { request: string; at: number; found?: Found }>();
+  const request = JSON.stringify([asked, chosen, vs, scope]);
+  const [seen, setSeen] = useState<Overview & { request: string; at: number; fitted?: Range; found?: Found }>();
+  const range = (!chosen && seen?.fitted) || asked;
   const [turn, setTurn] = useState(0);
-  const { busy, error } = useRefresh(range, [request, turn], () => {
+  const { busy, error } = useRefresh(asked, [request, turn], () => {
     let nextComparison = 0;
     return async (signal) => {
-      const steps = stepsOf(range);
-      if (!(steps.length > 0)) throw new Error(`Invalid time range: ${range.from} to ${range.to}.`);
       const at = Date.now();
+      const countsIn = (within: Range) => {
+        const steps = stepsOf(within);
+        if (!(steps.length > 0)) throw new Error(`Invalid time range: ${within.from} to ${within.to}.`);
+        return loadCounts(steps, comparisons.get(vs)?.shift ?? steps.end - steps.start, scope, signal);
+      };
+      // Each refresh looks at the whole default range, because older lines may arrive at any time.
+      const whole = await countsIn(asked);
+      const fitted = chosen ? undefined : fittedRange(whole);
+      const counts = fitted ? await countsIn(fitted) : whole;
       // A refresh replaces what is on the screen only with complete numbers. Another range is shown as it arrives.
       const show = (next: Overview) =>
         signal.aborted ||
-        setSeen((old) =>
-          old?.request !== request ? { ...next, request, at } : next.pending ? old : { ...old, ...next, at },
-        );
-      const shift = comparisons.get(vs)?.shift ?? steps.end - steps.start;
-      const overview = await loadOverview(steps, shift, scope, show, signal);
+        setSeen((old) => {
+          if (old?.request !== request) return { ...next, request, at, fitted };
+          return next.pending ? old : { ...old, ...next, at, fitted };
+        });
+      show(counts);
+      const overview = await addLatencies(counts, signal);
       show(overview);
       const began = performance.now();
       if (!hasComparison(overview) || began < nextComparison) return;
@@ -68,7 +79,7 @@ export function HomePage({ place }: { place: Place }) {
   // Explore opens with this range, too.
   useEffect(() => {
     if (place.params.get('from')) keepRange(range);
-  }, [range.from, range.to]);
+  }, [range.from, range.to, chosen]);
   const refresh = () => setTurn(turn + 1);
   const setRange = ({ from, to }: Range) => amend({ from, to }, false);
   const zoom = (from: number, to: number) => setRange({ from: String(from), to: String(to) });

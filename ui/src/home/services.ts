@@ -79,21 +79,16 @@ export const selectorFor = (label: string, names: string[]) =>
 export const p95Query = (selector: string, stages: string, range: string) =>
   `quantile_over_time(0.95, ${selector} ${stages} | __error__="" ${range}) by ()`;
 
-// loadOverview reads the services. The skip indexes answer the counts at once, and early gets these. Latencies may
-// need lines to be read. If only they fail, the overview has a warning.
-export async function loadOverview(
-  steps: Steps,
-  shift: number,
-  scope: string[],
-  early: (overview: Overview) => void,
-  signal: AbortSignal,
-): Promise<Overview> {
+function askServices(only: string, steps: Steps, shift: number, scope: string[], signal: AbortSignal) {
   type Answer = { label: string; services: Row[]; warnings?: string[] };
-  const params = { start: ns(steps.start), end: ns(steps.end), step: `${steps.step}ms`, shift: `${shift}ms` };
-  const ask = (only: string) =>
-    json<Answer>('/logstore/api/v1/services', { ...params, scope: scopeSelector(scope), only }, signal, 'Source=ui');
+  const times = { start: ns(steps.start), end: ns(steps.end), step: `${steps.step}ms`, shift: `${shift}ms` };
+  const params = { ...times, scope: scopeSelector(scope), only };
+  return json<Answer>('/logstore/api/v1/services', params, signal, 'Source=ui');
+}
 
-  const { label, services: rows, warnings = [] } = await ask('counts');
+// loadCounts reads the services without their latencies. The skip indexes answer that at once.
+export async function loadCounts(steps: Steps, shift: number, scope: string[], signal: AbortSignal): Promise<Overview> {
+  const { label, services: rows, warnings = [] } = await askServices('counts', steps, shift, scope, signal);
   const histories = rows.map((row) => row.lines);
   const coverage = await loadCoverage(steps, shift, scope, histories, signal);
   const services = rows.map(({ name, bytes, lines, errors }) => ({
@@ -105,18 +100,23 @@ export async function loadOverview(
     silent: silenceOf(steps, lines),
   }));
   const known = services.some((s) => s.lines.before > 0);
-  const counts = { ...steps, ...coverage, label, shift, scope, known, pending: false, services, warnings };
-  if (!services.length) return counts;
-  early({ ...counts, pending: true });
+  return { ...steps, ...coverage, label, shift, scope, known, pending: services.length > 0, services, warnings };
+}
 
-  const latencies = await ask('latency').catch((error: Error) => {
+// addLatencies completes an overview, which may need lines to be read. If that fails, the overview has a warning.
+export async function addLatencies(counts: Overview, signal: AbortSignal): Promise<Overview> {
+  const { shift, scope, services, warnings } = counts;
+  if (!counts.pending) return counts;
+
+  const latencies = await askServices('latency', counts, shift, scope, signal).catch((error: Error) => {
     signal.throwIfAborted();
     return { services: [], warnings: [`Failed to load latencies: ${error.message}`] };
   });
   const byName = new Map(latencies.services.map((row) => [row.name, row.latency]));
   return {
     ...counts,
-    services: services.map((s) => ({ ...s, ...latencyOf(steps, byName.get(s.name)) })),
+    pending: false,
+    services: services.map((s) => ({ ...s, ...latencyOf(counts, byName.get(s.name)) })),
     warnings: [...warnings, ...(latencies.warnings ?? [])],
   };
 }
