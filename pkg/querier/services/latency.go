@@ -8,10 +8,12 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
@@ -27,6 +29,23 @@ type Latency struct {
 	Stages string `json:"stages"`
 	// P95 is nil for a step without a value.
 	P95 []*float64 `json:"p95"`
+	// Unit is s, ms, us or ns, or empty if the field has none.
+	Unit string `json:"unit,omitempty"`
+}
+
+var unitSymbols = map[time.Duration]string{
+	time.Second:      "s",
+	time.Millisecond: "ms",
+	time.Microsecond: "us",
+	time.Nanosecond:  "ns",
+}
+
+// unitOf returns the unit of a value that was unwrapped from a field.
+func unitOf(f engine.CatalogueField, value float64) string {
+	if f.Kind == skipindex.Duration || f.Source == sourceRequest {
+		return unitSymbols[time.Second]
+	}
+	return unitSymbols[meaning.UnitOf(f.Name, value)]
 }
 
 // The sources of fields that the catalogue lacks.
@@ -85,10 +104,12 @@ func (r *reader) measure(ctx context.Context, names []string, of func(string) ([
 
 	type key struct{ name, stages string }
 	groups := map[key][]string{}
+	chosen := map[key]engine.CatalogueField{}
 	for i, name := range names {
 		if f, ok := latencyField(fields[i]); ok {
 			k := key{f.Name, unwrapping(f)}
 			groups[k] = append(groups[k], name)
+			chosen[k] = f
 		}
 	}
 
@@ -98,6 +119,7 @@ func (r *reader) measure(ctx context.Context, names []string, of func(string) ([
 		err := r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
 			if s.Latency == nil {
 				s.Latency = &Latency{Name: k.name, Stages: k.stages, P95: make([]*float64, 2*r.steps())}
+				s.Latency.Unit = unitOf(chosen[k], v)
 			}
 			if !math.IsNaN(v) && !math.IsInf(v, 0) {
 				s.Latency.P95[step] = &v
@@ -169,6 +191,9 @@ func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueFi
 	return slices.Collect(maps.Values(fields)), err
 }
 
+// servedDuration is the name that the semantic conventions give the latency of a service. It outranks all others.
+const servedDuration = "http_server_request_duration"
+
 // latencyField chooses among the numbers that are named like a latency, or else among the values such as "12ms". It
 // takes the shortest name: duration_ms before db_duration_ms. A field with few values is rare or a setting, such as
 // spec_lease_duration_seconds, so it counts only with a short name and without a more varied rival.
@@ -179,6 +204,8 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 		varies := f.Values > fewValues
 		switch name := []byte(f.Name); {
 		case !f.Kind.IsNumber() || f.Kind == skipindex.ByteSize || logline.IsSettingName(name):
+		case f.Name == servedDuration:
+			return f, true
 		case logline.IsLatencyName(name) && (varies || nameLength(f.Name) <= shortName):
 			named = append(named, f)
 		case f.Kind == skipindex.Duration && varies:

@@ -17,6 +17,7 @@ func TestLatencyField(t *testing.T) {
 		"db_duration_ms 1.5 100, duration_ms 1 60, status 1 50":               "duration_ms",
 		"elapsed 1s 2, http_latency_seconds 1.5 50":                           "http_latency_seconds",
 		"responseTime 1 50, time 1 50":                                        "responseTime",
+		"duration 1 50, http_server_request_duration 0.5 50":                  "http_server_request_duration",
 		"timeout 1s 50, cost 1s 50":                                           "cost",
 		"spec_leaseDurationSeconds 1 2, period 1s 50, wait 1s 1":              "",
 		"timestamp_ms 1 50, max_duration 1 50, retry_in 1s 50, duration x 50": "",
