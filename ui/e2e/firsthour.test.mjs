@@ -133,7 +133,9 @@ test('an alert that ended while Alertmanager was down stays visible', async () =
 test('the range fits the lines unless one was chosen, so a dead service is marked', async () => {
   await write('stock', 40, 20, () => 'INFO reserved');
   await open(page, '');
-  await row('stock').getByText(/^silent since/).waitFor();
+  await row('stock')
+    .getByText(/^silent since/)
+    .waitFor();
   await page.getByText('Last 45 minutes').waitFor();
   assert.equal(await page.locator('.overview .state').count(), 1);
   assert.match(await row('calm').locator('.svc').getAttribute('href'), /from=now-45m/);

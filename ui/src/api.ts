@@ -4,7 +4,31 @@
 export const base = location.pathname.replace(/\/ui(\/.*)?$/, '');
 
 export type Labels = Record<string, string>;
-export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels; request?: Labels; pairs?: Labels }
+export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels; request?: Labels; pairs?: Labels; meaning?: Meaning }
+
+// Meaning is what the store reads in an entry's line and metadata. Its fields have the names that LogQL gives them.
+export interface Meaning {
+  // message and title are missing if they equal the line.
+  message?: string;
+  message_field?: string;
+  title?: string;
+  // level is what a stored level such as 50 or E means.
+  level?: string;
+  // An exception without fields is in the message.
+  exception?: { lines: string[]; fields?: string[]; stack_field?: string };
+  error?: { field: string; text: string };
+  // same_error has the stages that select the entries with this event and error.
+  same_error?: string;
+  duration?: Duration;
+  request?: { method?: string; path?: string; status?: string | number; fields?: string[] };
+  trace?: { field: string; id: string };
+  // attributes names the rest of the record's own metadata.
+  attributes?: string[];
+}
+
+// Duration has seconds only if its unit is known.
+export interface Duration { field?: string; value: string; seconds?: number }
+
 export interface Entry { ts: string; line: string; labels: Labels; meta: EntryMeta; id: string }
 export interface Series { metric: Labels; values: [number, string][] }
 export interface Field { label: string; type: string; cardinality: number; parsers: string[] | null; jsonPath?: string[] }

@@ -20,6 +20,6 @@ export const levelOfLabels = (l: Labels): Level => toLevel(l.detected_level || l
 
 export const levelOf = (e: Entry): Level => {
   const m = { ...e.labels, ...e.meta.parsed, ...e.meta.structuredMetadata };
-  const level = levelOfLabels(m);
+  const level = e.meta.meaning?.level ? toLevel(e.meta.meaning.level) : levelOfLabels(m);
   return Number(e.meta.request?.status) >= 500 && level !== 'critical' ? 'error' : level;
 };

@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
 const { flatten } = await source('api.ts');
-const { saidBy, traceOf } = await source('explore/lines/message.ts');
 const { allLines, linesAround } = await source('explore/lines/pages.ts');
 
 const entry = (line, structuredMetadata = {}, ts = '1') => ({ ts, line, labels: {}, meta: { structuredMetadata } });
@@ -17,30 +16,6 @@ test("the page tells a search from LogQL as the store does, and Grafana's gramma
   const { search, logql } = examples('querier/search/testdata/languages.json');
   assert.deepEqual([...search, ...logql].filter(isSearch), search);
   assert.deepEqual(logql.filter(firstError), []);
-});
-
-test('attributes stand behind the message, those of the record first', () => {
-  const said = saidBy(entry('charged', { host_name: 'h', trace_id: 't', order_id: '7', severity_text: 'INFO' }));
-  assert.deepEqual(
-    [said.message, ...said.rest.map(([name]) => name)],
-    ['charged', 'order_id', 'host_name', 'trace_id'],
-  );
-  assert.equal(saidBy(entry('plain', { detected_level: 'info' })), null);
-});
-
-test('the ID of a trace is found wherever it stands', () => {
-  const id = '4bf92f3577b34da6a3ce929d0e0e4736';
-  for (const line of [
-    `ERROR [main] traceId=${id} failed\n\tat a.B.c(B.java:1)`,
-    `INFO [traceId=${id},spanId=00f067aa0ba902b7] done`,
-    `INFO TraceID: ${id} SpanID: 00f067aa0ba902b7 request_id=abcdefgh1`,
-    `INFO [shop,${id},00f067aa0ba902b7] done`,
-    `header traceparent: 00-${id}-00f067aa0ba902b7-01`,
-  ]) {
-    assert.equal(traceOf(entry(line))?.[1], id, line);
-  }
-  assert.equal(traceOf(entry('hello', { trace_id: id }))[1], id);
-  assert.equal(traceOf(entry('trace_id=00000000000000000000000000000000')), null);
 });
 
 // loader answers as a store does that has a line at each of some times.

@@ -10,9 +10,16 @@ const entry = (app, ms, line, ns = 0) => {
 };
 const access = (app, second, took, ns) => ({
   ...entry(app, second * 1000, `10.0.0.1 - - [17/Mar/2026:07:35:53 +0000] "GET / HTTP/1.1" 200 1 ${took}`, ns),
-  meta: { request: { in: 'text', status: '200', method: 'GET', path: '/', duration: String(took) } },
+  meta: {
+    request: { in: 'text', status: '200', method: 'GET', path: '/', duration: String(took) },
+    meaning: took ? { duration: { value: took, seconds: Number(took) } } : {},
+  },
 });
-const timed = (app, end, took) => entry(app, end, `msg=done took=${took}ms`);
+const lasting = (app, end, value, seconds) => ({
+  ...entry(app, end, `msg=done took=${value}`),
+  meta: { meaning: { duration: { field: 'took', value: String(value), seconds } } },
+});
+const timed = (app, end, took) => lasting(app, end, `${took}ms`, took / 1e3);
 const drawn = (...entries) =>
   partsOf(entries).parts.map(
     (p) => `${'-'.repeat(p.depth)}${p.who} ${p.coarse ? '≈' : ''}${Math.round(p.began)}+${p.took}`,
@@ -50,4 +57,21 @@ test('a line is not moved out of its second, and a precise one not at all', () =
 test('a proxy is not blamed for a service that logs no duration', () => {
   const { parts } = partsOf([access('nginx', 0, '0.036'), entry('payments', 610, 'charged')]);
   assert.deepEqual([...longest(parts).untimed], ['payments']);
+});
+
+test('a duration without a unit gets one only from the timestamps', () => {
+  const caller = [entry('front', 1, 'started'), entry('front', 701, 'ended')];
+  const took = (value, others) => {
+    const { parts } = partsOf([...others, lasting('back', 681, value)]);
+    return Math.round(parts.find((p) => p.who === 'back').took);
+  };
+  for (const value of [638686598, 638686, 639, 0.639]) assert.equal(took(value, caller), 639, String(value));
+  for (const value of [40, 40e6]) assert.equal(took(value, caller), 40, String(value));
+  for (const value of [1, 15000, 9e12]) assert.equal(took(value, caller), 0, String(value));
+  assert.equal(took(639, []), 0);
+  assert.deepEqual(drawn(lasting('front', 661, 660), lasting('back', 651, 640e6)), ['front 0+660', '-back 10+640']);
+});
+
+test('a request and a step of it count once', () => {
+  assert.equal(longest(partsOf([timed('payments', 641, 640), timed('payments', 640, 630)]).parts).took, 640);
 });

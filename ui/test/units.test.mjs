@@ -1,8 +1,6 @@
 // The functions of the page that need neither a browser nor a store.
 import './search.mjs';
 import './lines.mjs';
-import './headline.mjs';
-import './rows.mjs';
 import './trace.mjs';
 import './times.mjs';
 import './queries.mjs';

@@ -9,7 +9,7 @@ const many = process.env.LOGSTORE_SOAK ? 100000 : 10000;
 // It must agree with the lines: a histogram without lines leaves the page, and the list then moves up.
 async function answer(t, lines, counted) {
   t.after(() => page.unrouteAll({ behavior: 'wait' }));
-  const values = lines.map((l, i) => [`${1790000000000 + i}000000`, l]);
+  const values = lines.map((l, i) => [`${1790000000000 + i}000000`, l].flat());
   const body = (resultType, result) => JSON.stringify({ status: 'success', data: { resultType, result, stats: {} } });
   await page.unrouteAll();
   await page.route('**/query_range?*', async (r) => {
@@ -92,7 +92,7 @@ test('what is in sight stays in its place when rows above it turn out higher', a
 });
 
 test('everything by keyboard', async (t) => {
-  await answer(t, Array.from({ length: 3000 }, (_, i) => `level=info msg="request ${i}" took=${i}ms`));
+  await answer(t, Array.from({ length: 3000 }, (_, i) => [`level=info msg="request ${i}" took=${i}ms`, { meaning: { message: `request ${i}`, message_field: 'msg', title: `request ${i}` } }]));
   await search('{app="x"}');
   await page.locator('.row').first().waitFor();
   const focus = () => page.evaluate(() => document.activeElement.getAttribute('aria-label') ?? document.activeElement.textContent);

@@ -11,10 +11,12 @@ export interface Row {
   spread: number[]; otherSpread: number[];
   // with are fields that nearly all of these lines have in common, such as host=a.
   with: string[];
+  // title is a pattern with its exception or error.
+  title?: string;
   // change is new, level, gone, silent, more, less, higher or lower. whole says that the row is about all lines of a service.
   change: string; whole?: boolean; other_level?: string; unit?: string;
   // also are other values of the field, or other patterns, that moved with this one; also_count counts all of them.
-  also?: { service?: string; name?: string; value: string; level?: string; change?: string; since?: string; lines: number; logql: string }[]; also_count?: number;
+  also?: { service?: string; name?: string; value: string; title?: string; level?: string; change?: string; since?: string; lines: number; logql: string }[]; also_count?: number;
   // events are the deployments, settings and jobs just before the change. until is when a silent service went on writing.
   events?: { service: string; value: string; at: string; logql: string }[]; until?: string;
 }

@@ -54,7 +54,7 @@ function Details({ row: { service, events, also = [], also_count: all = also.len
       {events?.map((e) => <button type="button" class="kind event" key={e.logql} onClick={() => find(e.logql)}><span class="quiet">Just before, at {clockText(instant(e.at), true)} in {e.service}:</span> <code>{e.value}</code></button>)}
       {all > 0 && (
         <details><summary class="small quiet">{count(all)} more</summary>
-          {also.map((a) => <button type="button" class="kind" key={a.logql} onClick={() => find(a.logql)}>{a.service && a.service !== service && `${a.service} `}{a.change === 'silent' ? 'stopped logging' : <code>{a.name && <var>{a.name} </var>}<PatternText text={a.value} /></code>}</button>)}
+          {also.map((a) => <button type="button" class="kind" key={a.logql} onClick={() => find(a.logql)}>{a.service && a.service !== service && `${a.service} `}{a.change === 'silent' ? 'stopped logging' : <code>{a.name && <var>{a.name} </var>}<PatternText text={a.title ?? a.value} /></code>}</button>)}
           {all > also.length && <span class="with">{count(all - also.length)} are not listed.</span>}
         </details>
       )}

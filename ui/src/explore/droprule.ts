@@ -4,6 +4,7 @@ import { addMatcher, parse, quote } from '../logql';
 
 export interface Kind {
   pattern: string;
+  filter?: string;
   message: string;
   level: string;
   services: string[];
@@ -52,7 +53,7 @@ export function matchOf(query: string, kind: Kind, all: Kind[]): string | null {
   let match = filtersOf(query);
   if (match === null || query.includes('__tenant_id__')) return null;
   const service = kind.services.length === 1 && kind.services[0];
-  const others = all.filter((o) => o !== kind && covers(kind.pattern, o.pattern));
+  const others = all.filter((o) => o !== kind && !o.filter && covers(kind.pattern, o.pattern));
   // A store that discovers no service names or levels still reports unknown ones, which no filter would match.
   if (service && (service !== 'unknown_service' || all.some((o) => o.services.join() !== service))) {
     match = addMatcher(match, 'service_name', '=', service);

@@ -3,7 +3,7 @@ import { longestRange, type Entry } from '../api';
 import { closeChanged, comparedBy, openChanged } from '../changed/open';
 import { useFeatures } from '../features';
 import { later } from '../later';
-import { lineParams, linkTo } from '../links';
+import { lineHash, lineParams, linkTo } from '../links';
 import { logPart } from '../logql';
 import { Notice } from '../parts';
 import { copy } from '../saved/copy';
@@ -153,7 +153,7 @@ export function Explore({ place }: { place: Place }) {
     },
     widen: (q, start) => run(q, { range: { from: String(start), to: range.to }, tab: 'lines' }),
     // What all services said up to the first line is where its cause is.
-    first: (entry, ts) => run(allServices(shownQuery, entry), { range: { from: String(Math.floor(nsToMs(ts) / 1e3) * 1e3 - 300e3), to: String(Math.ceil(nsToMs(ts) / 1e3) * 1e3 + 1e3) }, marked: ts, tab: 'lines', direction: 'backward' }),
+    first: (entry) => run(allServices(shownQuery, entry), { range: { from: String(Math.floor(nsToMs(entry.ts) / 1e3) * 1e3 - 300e3), to: String(Math.ceil(nsToMs(entry.ts) / 1e3) * 1e3 + 1e3) }, marked: entry.ts, hash: lineHash(entry), tab: 'lines', direction: 'backward' }),
   };
   // leave closes a trace or a context. Where it was opened from a list, this is the browser's Back.
   const leave = (closed: Partial<Asked>) => (place.visit.returns ? history.back() : to(closed));

@@ -2,6 +2,7 @@ import { addMatcher, addStage } from '../logql';
 
 interface Row {
   pattern: string;
+  filter?: string;
   level: string;
   services: string[];
 }
@@ -15,5 +16,5 @@ export function patternQuery(query: string, r: Row, rows: Row[]): string {
   if (rows.some((o) => o.level !== r.level && o.pattern === r.pattern)) {
     q = addStage(q, `| detected_level=${JSON.stringify(r.level)}`);
   }
-  return addStage(q, `|> ${JSON.stringify(r.pattern)}`);
+  return addStage(q, r.filter || `|> ${JSON.stringify(r.pattern)}`);
 }

@@ -20,6 +20,8 @@ const DropDialog = later(() => import('./dropdialog').then((m) => m.DropDialog))
 // Item is a pattern as the store sends it. Its samples are pairs of seconds and lines.
 interface Item {
   pattern: string;
+  // filter selects records without a body, which no pattern of a line tells apart.
+  filter?: string;
   message: string;
   samples: [number, number][];
   level?: string;
@@ -65,7 +67,7 @@ export function usePatterns({ start, end }: Pick<Shown, 'start' | 'end'>, query:
 
 function toRow(item: Item): Row {
   const lines = item.samples.reduce((sum, [, n]) => sum + n, 0);
-  return { level: '', bytes: 0, services: [], previous_lines: 0, ...item, lines };
+  return { filter: '', level: '', bytes: 0, services: [], previous_lines: 0, ...item, lines };
 }
 
 const isCompared = (rows: Row[]) => rows.some((r) => r.previous_lines);
@@ -147,7 +149,7 @@ export function Patterns({ found, start, end, show, filter }: Props) {
       { icon: 'trash-2', text: 'Write a drop rule', note: bytes(r.bytes), act: () => setDropped(r) },
     ];
     return (
-      <tr key={r.level + r.pattern + r.message}>
+      <tr key={r.level + r.pattern + r.message + r.filter}>
         <td class={`lv ${level}`}>{level === 'unknown' ? '' : level}</td>
         <td class="cut" title={service}>
           {service}
@@ -157,7 +159,7 @@ export function Patterns({ found, start, end, show, filter }: Props) {
             type="button"
             class="pattern"
             title={`${r.message}\nShow matching lines`}
-            data-adds={`|> ${quoted}`}
+            data-adds={r.filter || `|> ${quoted}`}
             onClick={() => show(queryOf(r))}
           >
             <code>
@@ -173,27 +175,32 @@ export function Patterns({ found, start, end, show, filter }: Props) {
         <td class="num">
           {bytes(r.bytes)} <span class="quiet">{share < 1 ? '<1' : Math.round(share)} %</span>
         </td>
+        {/* Exclusions and drop rules match lines, which records without a body do not have. */}
         <td>
-          <button
-            type="button"
-            class="b quiet tiny"
-            aria-label={`Exclude ${r.message.slice(0, 100)}`}
-            title="Exclude this pattern"
-            data-adds={`!> ${quoted}`}
-            onClick={() => filter(`!> ${quoted}`)}
-          >
-            ≠
-          </button>
-          <button
-            type="button"
-            class="b quiet tiny"
-            aria-label={`Actions for ${r.message.slice(0, 100)}`}
-            aria-haspopup="menu"
-            title="More actions"
-            onClick={(e) => setMenu({ title: 'Pattern', choices, anchor: e.currentTarget })}
-          >
-            <Icon name="ellipsis" />
-          </button>
+          {!r.filter && (
+            <>
+              <button
+                type="button"
+                class="b quiet tiny"
+                aria-label={`Exclude ${r.message.slice(0, 100)}`}
+                title="Exclude this pattern"
+                data-adds={`!> ${quoted}`}
+                onClick={() => filter(`!> ${quoted}`)}
+              >
+                ≠
+              </button>
+              <button
+                type="button"
+                class="b quiet tiny"
+                aria-label={`Actions for ${r.message.slice(0, 100)}`}
+                aria-haspopup="menu"
+                title="More actions"
+                onClick={(e) => setMenu({ title: 'Pattern', choices, anchor: e.currentTarget })}
+              >
+                <Icon name="ellipsis" />
+              </button>
+            </>
+          )}
         </td>
       </tr>
     );

@@ -3,8 +3,7 @@ import { useState } from 'preact/hooks';
 import { ns } from '../api';
 import { type Compared, openChanged } from '../changed/open';
 import { PatternText } from '../changed/pattern';
-import { instant, nowFrom, type Row, readChanged } from '../changed/read';
-import { traceback } from '../explore/lines/message';
+import { instant, nowFrom, readChanged } from '../changed/read';
 import { Icon } from '../icons/icon';
 import { type Level, toLevel } from '../level';
 import { Spark } from '../parts';
@@ -61,13 +60,6 @@ const leastCompared = 60e3;
 export const hasComparison = ({ known, services, first, last }: Overview) =>
   known || (services.length > 0 && last - first >= leastCompared);
 
-// textOf writes a pattern as a row of Explore does: its exception first, and another error behind the message.
-function textOf(row: Row): string {
-  const message = [row.value.replace(traceback, ''), ...row.with.filter((w) => /^err(or\w*)?=/.test(w))].join(' ');
-  const exception = row.with.map((w) => /^exc(?:eption\w*|_info)=(.*)/.exec(w)?.[1]).find(Boolean);
-  return [exception, message].filter(Boolean).join(' · ') || row.value;
-}
-
 export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Found> {
   const times = timesOf(seen);
   let found = noneFound;
@@ -79,7 +71,7 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
         since: r.since,
         level: toLevel(r.level),
         service: r.service,
-        text: textOf(r),
+        text: r.title ?? r.value,
         lines: r.lines,
         course: r.course.slice(Math.floor(r.course.length * nowFrom(times))),
         query: r.logql,
@@ -92,7 +84,7 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
           since: instant(a.since ?? ns(times.from)),
           level: toLevel(a.level ?? ''),
           service: a.service ?? '',
-          text: a.value,
+          text: a.title ?? a.value,
           lines: a.lines,
           course: [],
           query: a.logql,
@@ -126,7 +118,9 @@ export function NewLines({ found, seen, range, other }: Props) {
   const more = byTime(lines.slice(mostFolded));
   const since = first[0]?.since;
   const { otherFrom, otherTo } = timesOf(seen);
-  const baseline = seen.known ? other : `the first ${spanText(otherTo - otherFrom)} of the lines`;
+  const minutes = Math.round((otherTo - otherFrom) / 60e3);
+  const quarter = spanText(minutes > 1 ? minutes * 60e3 : otherTo - otherFrom);
+  const baseline = seen.known ? other : `the first ${quarter} of the lines`;
   const compare = () => {
     if (!seen.known) return openChanged(timesOf(seen), true);
     const { query } = timesOf(seen);

@@ -1,6 +1,6 @@
 // The rate, errors and latency of each service, in a time range and in a comparison range of the same length.
 import { json, ns } from '../api';
-import { type Unit, unitOf } from '../explore/charts/measure';
+import type { Unit } from '../explore/charts/measure';
 import { escapeRegExp, quote } from '../logql';
 import { type Coverage, loadCoverage } from './coverage';
 import { lastSilence, lastSlowdown, type Run, type Slowdown } from './marks';
@@ -19,7 +19,7 @@ interface Row {
   bytes: number;
   lines: History;
   errors: History | null;
-  latency?: Duration & { p95: (number | null)[] };
+  latency?: Duration & { p95: (number | null)[]; unit?: Unit };
 }
 
 // Counts has the lines in each step of the range, their sum, and their sum in the comparison range.
@@ -147,7 +147,7 @@ function latencyOf(steps: Steps, duration: Row['latency']): Pick<Service, 'laten
   const complete = values.slice(0, completeSteps(steps)).findLastIndex((v) => v >= 0);
   const last = complete < 0 ? values.findLastIndex((v) => v >= 0) : complete;
   if (last < 0) return {};
-  const unit = unitOf(p95Query('{a="b"}', duration.stages, '[1m]'));
+  const unit = duration.unit ?? '';
   // A rise by less than 10 ms is no slowdown. Without a unit, the rise must only be more than the rounding.
   const leastRise = tenMilliseconds[unit] ?? (p95.some((v) => v % 1) ? 0.002 : 2);
   return { latency: { ...duration, unit, steps: values, last }, slow: inRange(steps, lastSlowdown(p95, leastRise)) };

@@ -127,7 +127,7 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
   const search = labelTerm(label, name);
   // The lines of a service that wrote nothing in the range are in the comparison range.
   const withLines = lines.sum ? range : { from: String(start - shift), to: range.to };
-  const p95Text = (value: number) => written(Number(value.toPrecision(2)), latency?.unit ?? '');
+  const p95Text = (value: number) => written(Number(value.toPrecision(2)), latency?.unit ?? '', value >= 1e6);
   const compare = ({ from, to }: Run) =>
     openChanged({
       query: inScope(`{${label}=~".+"}`, scope),

@@ -43,7 +43,7 @@ export function ruleExpr(rule: Pick<Rule, 'query' | 'when' | 'threshold'>): stri
   return `${isBinary(numbers) ? `(${numbers})` : numbers} ${rule.when === 'above' ? '>' : '<'} ${rule.threshold}`;
 }
 
-const newestLines = '{{ range lines 3 }}{{ .Line }}\n{{ end }}';
+const newestLines = '{{ range lines 3 }}{{ . }}\n{{ end }}';
 
 const sum = /^sum\s*(?:by\s*\(([\w\s,]*)\)\s*)?(?=\()/;
 

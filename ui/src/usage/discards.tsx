@@ -3,11 +3,12 @@ import { local } from '../time';
 import type { Report } from './report';
 import { Counts, SenderRows } from './senders';
 
-// outcomes has the class of a recent outcome, and its meaning.
+// outcomes has the class of a recent outcome, and its meaning. A newer member may report other outcomes.
 const outcomes = {
   lost: ['bad', 'Lost: clients do not send these lines again.'],
   retried: ['odd', 'Retried: clients are told to try again, and lose the lines if they give up. Each attempt counts.'],
   dropped: ['', 'Dropped: removed on purpose.'],
+  shortened: ['', 'Shortened: stored without a part of their attributes.'],
 };
 
 function noneText(report: Report) {
@@ -17,7 +18,7 @@ function noneText(report: Report) {
 
 export function Discards({ report, withTenants }: { report: Report; withTenants: boolean }) {
   const { discards } = report;
-  const meanings = new Set(discards.map((d) => outcomes[d.outcome][1]));
+  const meanings = new Set(discards.map((d) => outcomes[d.outcome]?.[1]));
   return (
     <section aria-label="Refused and dropped lines">
       <header>
@@ -42,7 +43,7 @@ export function Discards({ report, withTenants }: { report: Report; withTenants:
             <tbody key={`${d.tenant} ${d.reason} ${d.outcome}`}>
               <tr>
                 <td>
-                  <span class={`state ${d.recent.lines || d.recent.pushes ? outcomes[d.outcome][0] : ''}`}>
+                  <span class={`state ${d.recent.lines || d.recent.pushes ? outcomes[d.outcome]?.[0] : ''}`}>
                     {d.outcome}
                   </span>
                 </td>

@@ -49,7 +49,7 @@ export interface Sender extends Amount {
 export interface Discard extends Amount {
   tenant: string;
   reason: string;
-  outcome: 'lost' | 'retried' | 'dropped';
+  outcome: 'lost' | 'retried' | 'dropped' | 'shortened';
   recent: Amount;
   last: string;
   senders?: Sender[];

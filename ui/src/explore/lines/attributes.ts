@@ -1,27 +1,39 @@
 // The structured metadata of a line, which are the attributes of a record that came by OTLP.
 import type { Entry } from '../../api';
+import { headOf, meaningOf } from './message';
 
-// bookkeeping are the names that say nothing about what happened. They stand in the panel of a line only.
-export const bookkeeping = [
-  'detected_level',
-  'observed_timestamp',
-  'severity_text',
-  'severity_number',
-  'flags',
-  'dropped_attributes_count',
-];
+// attributesOf lists the attributes that were sent with an entry.
+export const attributesOf = (entry: Entry): [name: string, value: string][] =>
+  Object.entries(entry.meta.structuredMetadata ?? {}).filter(
+    ([name, value]) => value !== '' && name !== 'detected_level' && !name.startsWith('__'),
+  );
 
-// Attributes of the resource and the scope are equal in all lines of a process.
-const ofProcess = /^(scope|telemetry|process|os|host|k8s|container|cloud|service|deployment)_/;
+// Constant returns the names of the attributes that an entry shares with its whole stream.
+export type Constant = (entry: Entry) => string[];
 
-// attributesOf lists the attributes of an entry, those of the record first.
-export function attributesOf(entry: Entry): [name: string, value: string][] {
-  return Object.entries(entry.meta.structuredMetadata ?? {})
-    .filter(([name, value]) => value !== '' && !bookkeeping.includes(name) && !name.startsWith('__'))
-    .sort(([a], [b]) => Number(ofProcess.test(a)) - Number(ofProcess.test(b)));
+const sampleSize = 1000;
+
+const streamOf = (entry: Entry) => JSON.stringify(entry.labels);
+const wording = (entry: Entry) =>
+  headOf(entry)
+    .slice(0, 200)
+    .replace(/\w*\d\w*/g, '');
+const same = (a: Entry, b: Entry) => (name: string) =>
+  a.meta.structuredMetadata?.[name] === b.meta.structuredMetadata?.[name];
+
+// constantIn finds the attributes that are the same throughout a stream, such as a team's own resource attributes. It
+// takes two different messages to tell: what all lines of one error share may well be its cause.
+export function constantIn(entries: Entry[]): Constant {
+  const streams = new Map<string, { first: Entry; names: string[]; varied: boolean }>();
+  for (const entry of entries.slice(0, sampleSize)) {
+    const key = streamOf(entry);
+    const stream = streams.get(key) ?? { first: entry, names: meaningOf(entry).attributes ?? [], varied: false };
+    streams.set(key, stream);
+    stream.names = stream.names.filter(same(entry, stream.first));
+    if (stream.names.length) stream.varied ||= wording(entry) !== wording(stream.first);
+  }
+  return (entry) => {
+    const stream = streams.get(streamOf(entry));
+    return stream?.varied ? stream.names.filter(same(entry, stream.first)) : [];
+  };
 }
-
-// isOutputName tells whether an attribute only says to which output a container wrote. Every line of a container has
-// one, so rows leave it to the panel of the line.
-export const isOutputName = (name: string, value: string) =>
-  /^(stream|log_iostream)$/.test(name) && /^std(out|err)$/.test(value);

@@ -13,7 +13,7 @@ const pairs = (all: [string, string][]) => all.map(([name, value]) => `${name}=$
 // A line feed inside a line of txt is followed by spaces, so that the rest does not look like another entry.
 const forms = {
   txt: { type: 'text/plain', text: (all: Entry[]) => all.map((e) => `${new Date(Number(e.ts.slice(0, -6))).toISOString()} ${plain(e.line).replaceAll('\n', '\n    ')}`) },
-  jsonl: { type: 'application/x-ndjson', text: (all: Entry[]) => all.map((e) => escaped({ timestamp: e.ts, line: plain(e.line), labels: e.labels, ...e.meta })) },
+  jsonl: { type: 'application/x-ndjson', text: (all: Entry[]) => all.map((e) => escaped({ timestamp: e.ts, line: plain(e.line), labels: e.labels, ...e.meta, meaning: undefined })) },
   csv: {
     type: 'text/csv',
     // Spreadsheets read a time without a zone. The header names the zone.

@@ -6,7 +6,7 @@ import { parse, quote, selectorOf } from '../../logql';
 import { plain } from './ansi';
 import { accessFields } from '../fields/access';
 import services from '../../servicelabels.json';
-import { headOf, thrownBy } from './message';
+import { headOf, meaningOf } from './message';
 import { isBad } from '../charts/rise';
 
 // What differs from line to line: words with a digit in them, and what stands in quotes or brackets of its own.
@@ -39,11 +39,11 @@ export const whoOf = (e: Entry) => e.labels[serviceLabelOf(e.labels)] ?? '';
 // ownSelector selects what the same service wrote.
 export const ownSelector = (e: Entry) => `{${serviceLabelOf(e.labels)}=${quote(whoOf(e))}}`;
 
-// likeQuery finds the lines like one. What is an error is like errors only, and a stack trace is like those of the same exception.
+// likeQuery finds the lines like one. What is an error is like errors only, and only like those with the same cause.
 export function likeQuery(e: Entry): string {
   const level = e.meta.structuredMetadata?.detected_level ?? '';
-  const stage = likeStage(e), type = /^[\w.$]+/.exec(thrownBy(e).exceptions[0] ?? '')?.[0] ?? '';
-  return `${ownSelector(e)} ${stage}${stage.includes(type) || !e.line.includes(type) ? '' : ` |= ${quote(type)}`}${isBad(toLevel(level)) ? ` | detected_level=${quote(level)}` : ''}`;
+  const stages = [e.line.trim() && likeStage(e), meaningOf(e).same_error, isBad(toLevel(level)) && `| detected_level=${quote(level)}`];
+  return [ownSelector(e), ...stages].filter(Boolean).join(' ');
 }
 
 // places are labels that whole systems share.

@@ -10,12 +10,12 @@ import { likeQuery } from './like';
 
 const day = 86400e3;
 
-// loadLikeness counts the lines of a query over time. first is the time of the line to go to: the first line if the day
+// loadLikeness counts the lines of a query over time. first is the line to go to: the first line if the day
 // before had none, else the first line of their rise, if they rose.
 async function loadLikeness(query: string, start: number, end: number, signal: AbortSignal) {
   const step = niceStep(end - start, 72);
   const oneLine = async (from: number, to: number, direction: string) =>
-    (await queryRange({ query, start: from, end: to, limit: 1, direction }, 'Source=ui', signal)).entries[0]?.ts ?? '';
+    (await queryRange({ query, start: from, end: to, limit: 1, direction }, 'Source=ui', signal)).entries.at(0);
   const counted = (ms: number) => `sum(count_over_time(${query} [${ms}ms] offset 1ns))`;
   type Answer = { data: { result: (Series & { value?: [number, string] })[] } };
   const ask = (path: string, params: Record<string, string | number>) =>
@@ -43,7 +43,7 @@ interface Props {
   entry: Entry;
   start: number;
   end: number;
-  goTo: (ts: string) => void;
+  goTo: (first: Entry) => void;
   widen: (query: string, start: number) => void;
 }
 
@@ -56,7 +56,7 @@ export function Likeness({ entry, start, end, goTo, widen }: Props) {
   );
   const found = data?.query === query ? data : undefined;
   if (error || (found && !found.oldest)) return null;
-  const clock = (ts: string) => local(nsToMs(ts)).slice(nsToMs(ts) < end - day ? 5 : 11);
+  const clock = ({ ts }: Entry) => local(nsToMs(ts)).slice(nsToMs(ts) < end - day ? 5 : 11);
   return (
     <section class="like" aria-label="Similar lines">
       <div>
@@ -66,7 +66,7 @@ export function Likeness({ entry, start, end, goTo, widen }: Props) {
             <b>{count(Math.max(1, found.lines))}</b>{' '}
             {found.earlier
               ? `in this range, also seen earlier${found.first ? `; rising since ${clock(found.first)}` : ''}`
-              : `since ${clock(found.oldest)}, none in the previous 24 hours`}
+              : `since ${clock(found.oldest!)}, none in the previous 24 hours`}
           </p>
         ) : (
           <i class="skeleton" />

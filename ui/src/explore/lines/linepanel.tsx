@@ -7,14 +7,13 @@ import { levelOf } from '../../level';
 import { localNs } from '../../time';
 import { bytes } from '../../units';
 import { plain, spans } from './ansi';
-import { causeOf } from './cause';
 import { copy, wordChoices, type Acts } from '../fields/choices';
 import { whoOf } from './like';
 import { Likeness } from './likeness';
 import { Words } from './linetext';
 import type { Find } from './matches';
 import { Menu, type MenuAt } from '../menu';
-import { saidBy, thrownBy, traceOf } from './message';
+import { causeOf, meaningOf, saidBy, traceOf } from './message';
 import type { Offer } from './values';
 import './panel.css';
 
@@ -30,7 +29,7 @@ export function Panel({ label, title, children, close, steps }: { label: string;
   );
 }
 
-export interface LineActions { context: (e: Entry) => void; link: (e: Entry) => void; trace: (e: Entry, name: string, id: string) => void; first: (e: Entry, ts: string) => void; widen: (query: string, start: number) => void }
+export interface LineActions { context: (e: Entry) => void; link: (e: Entry) => void; trace: (e: Entry, name: string, id: string) => void; first: (e: Entry) => void; widen: (query: string, start: number) => void }
 
 interface Props {
   entry: Entry; acts: Acts; actions: LineActions; start: number; end: number; find: Find;
@@ -46,20 +45,20 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
   // The frames of a stack trace are not wrapped, so that each has one row.
   const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
   // An exception that does not stand before the frames is repeated on top.
-  const thrown = thrownBy(entry).exceptions.filter((_line, _i, all) => !text.slice(0, frames).includes(all[0]));
+  const thrown = (meaningOf(entry).exception?.lines ?? []).filter((line) => !text.slice(0, frames).includes(line));
   return (
     <Panel label="Line" close={close} title={<><h2 class="unseen">Line</h2><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
       steps={<><Do icon="chevron-up" label="Previous line" title="Previous line (K)" act={() => step(-1)} /><Do icon="chevron-down" label="Next line" title="Next line (J)" act={() => step(1)} /></>}>
       {thrown.map((exception) => <p class="thrown mono" key={exception}>{exception.slice(0, 500)}</p>)}
       <pre class="msg" {...words(entry, acts, offer)}><Words text={text} to={frames} styled={styled} hits={hits} />{frames < text.length && <span class="frames"><Words text={text} from={frames} styled={styled} hits={hits} /></span>}</pre>
-      {cause && said?.name && <pre class="cause"><span class="quiet">{cause.label}</span> {cause.text.slice(0, 1000)}</pre>}
+      {cause && said?.rest.some(([name]) => name === cause.name) && said.message && <pre class="cause"><span class="quiet">{cause.label}</span> {cause.text.slice(0, 1000)}</pre>}
       <div class="do">
         {trace && <button class="b" title={`All lines with this ${trace[0]} (T)`} onClick={() => actions.trace(entry, ...trace)}><Icon name="waypoints" />Trace</button>}
         <button class="b" title="Show surrounding lines from this stream, its pod or all services" onClick={() => actions.context(entry)}><Icon name="unfold-vertical" />Context</button>
         <button class="b" onClick={() => actions.link(entry)}><Icon name="link" />Copy link</button>
         <button class="b icon" aria-label="Copy line" title="Copy line" onClick={() => copy(entry.line)}><Icon name="copy" /></button>
       </div>
-      <Likeness entry={entry} start={start} end={end} goTo={(ts) => actions.first(entry, ts)} widen={actions.widen} />
+      <Likeness entry={entry} start={start} end={end} goTo={actions.first} widen={actions.widen} />
       <Values entry={entry} acts={acts} find={find} offer={offer} />
       <details class="sent"><summary><Icon name="chevron-right" />Raw line<span class="num quiet">{bytes(new TextEncoder().encode(entry.line).length)}</span></summary>
         <pre>{plain(entry.line).slice(0, long)}{entry.line.length > long && '\n…'}</pre>

@@ -7,12 +7,12 @@ import { localNs } from '../../time';
 import { useZone } from '../../zone';
 import services from '../../servicelabels.json';
 import { conversion } from '../fields/clicks';
-import { causeOf } from './cause';
+import { constantIn } from './attributes';
 import { columnsOf, moved, useWidths, type Column } from './columns';
 import { namesOf, valueOf } from '../fields/fields';
 import { LogRow, type Look } from './logrow';
 import { matcher } from './matches';
-import { headOf, thrownBy } from './message';
+import { headOf, meaningOf } from './message';
 import { requestIn } from './request';
 import { Menu, type MenuAt } from '../menu';
 import { Pick } from '../pick';
@@ -69,11 +69,12 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   // The padding of a row and the scroll bar take 36 pixels. The text of a narrow row has two lines.
   const room = wrap ? Infinity : Math.max(16, Math.floor((small ? 2 * (width - 36) : sizes.reduce((left, w) => left - w - 12, width - 36)) / character));
   const target = useMemo(() => Math.max(0, ...entries.slice(0, looked).map((e) => requestIn(e.line, e)?.target.length ?? 0)), [entries]);
+  const constant = useMemo(() => constantIn(entries), [entries]);
   const look: Look = useMemo(() => ({
-    wrap, time, date, who: whoShown, columns: cols, find, room, shown: [who, ...columns],
+    wrap, time, date, who: whoShown, columns: cols, find, room, shown: [who, ...columns], constant,
     // Behind the path there is room for the duration and the client's address.
     target: wrap || small ? 0 : Math.min(target, 48, Math.max(20, room - 35)),
-  }), [wrap, time, date, who, cols, find, room, small, target, zone]);
+  }), [wrap, time, date, who, cols, find, room, small, target, zone, constant]);
 
   // Rows are drawn anew only if something in them changed, and not whenever the page around them did.
   const latest = useRef(show);
@@ -82,7 +83,7 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
     <LogRow entry={e} look={look} open={e.id === open} whole={whole.has(e.id)} marked={marked !== '' && e.ts === marked} current={i === current}
       show={() => { setLast(e.id); latest.current(e); }} unfold={() => setWhole((old) => new Set([...old, e.id]))} />
   ), [look, open, whole, marked, current]);
-  const low = (e: Entry) => !wrap && !small && e.line.length <= shortest && !headOf(e).includes('\n') && !thrownBy(e).field && !causeOf(e);
+  const low = (e: Entry) => !wrap && !small && e.line.length <= shortest && !headOf(e).includes('\n') && !meaningOf(e).exception && !meaningOf(e).error;
   const choose = (c: Column, anchor: Element) => setMenu({
     anchor, title: c.name, choices: [
       ...(entries.some((e) => conversion(valueOf(e, c.name)) !== null) ? [{ text: 'Sort by highest value', icon: 'arrow-down-wide-narrow' as const, act: () => showLargest(c.name) }] : []),

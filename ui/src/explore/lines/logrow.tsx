@@ -19,7 +19,7 @@ export function LogRow({ entry, look, open, whole, marked, current, show, unfold
   const level = levelOf(entry), at = localNs(entry.ts), { columns, who } = look;
   return (
     <div class={`row ${level}${open ? ' open' : ''}${marked ? ' marked' : ''}${look.wrap ? ' wrap' : ''}`} aria-current={open || undefined} onClick={() => { if (!getSelection()?.toString()) show(); }}>
-      <button class="mark" tabIndex={current ? 0 : -1} aria-label={`${level}, ${at}: ${headline(entry).slice(0, 200)}`} aria-expanded={open} onClick={(e) => { e.stopPropagation(); show(); }}>
+      <button class="mark" tabIndex={current ? 0 : -1} aria-label={`${level}, ${at}: ${headline(entry).slice(0, 400)}`} aria-expanded={open} onClick={(e) => { e.stopPropagation(); show(); }}>
         {look.time && <time>{look.date ? at.slice(5) : at.slice(11)}</time>}
       </button>
       <b class="lv">{level === 'unknown' ? '' : level}</b>

@@ -1,19 +1,17 @@
-// What a line says: its message first, and the fields that stand quietly behind it.
-import type { Entry } from '../../api';
+// What a line says: its message first, and the fields that stand quietly behind it. The store decides what they mean.
+import type { Entry, Meaning } from '../../api';
 import { toLevel } from '../../level';
-import { fieldsIn, fieldsOf, pairsIn, type Fields } from '../fields/fields';
+import { fieldsIn, fieldsOf, type Fields } from '../fields/fields';
 import { plain } from './ansi';
-import { attributesOf, isOutputName } from './attributes';
-import { headerOf, withoutTime } from './header';
-import { requestIn } from './request';
-import { exceptionsIn } from './stack';
+import { withoutTime } from './header';
+
+export const meaningOf = (e: Entry): Meaning => e.meta.meaning ?? {};
 
 // A field of JSON has its path, which is its name in the line.
 type Field = [name: string, value: string, path?: string];
 export interface Said { message: string; name: string; rest: Field[] }
 
-// Names of messages, the best first, and names of what stands in columns of its own: the time and the level.
-const messages = ['msg', 'message', '_message', 'log', 'event', 'short_message', 'text', 'body', 'error', 'err'];
+// Names of what stands in columns of its own: the time and the level.
 export const own = /^(ts|time|timestamp|_timestamp|datetime|level|severity|lvl|log_level|detected_level)$/;
 // What belongs to no single line comes last.
 const late = /(^|_)(trace|span|request|correlation)_?id$/i;
@@ -46,19 +44,21 @@ export function saidBy(e: Entry): Said | null {
   const line = withoutTime(e.line), timed = line !== e.line;
   const fields = timed ? fieldsOf(line) : fieldsIn(e), { parser, values } = fields;
   said = null;
-  // A line that comes with pairs has more than the parser shows, such as keys in another script. JSON behind a time always has pairs.
-  const whole = !e.meta.pairs || (timed && parser === 'json');
+  // A line that comes with pairs has more than the parser shows, such as keys in another script. Fields behind a time always come with pairs.
+  const whole = !e.meta.pairs || (timed && (parser === 'json' || Object.keys(e.meta.pairs).every((n) => values.has(n))));
+  const { message, message_field: name = '', request, duration, error, exception, attributes = [] } = meaningOf(e);
   // Behind a time, pairs without a message read better as the text that they are.
-  if (whole && structured(line, parser) && (!timed || parser === 'json' || messages.some((m) => values.get(m)))) {
-    const name = messages.find((m) => values.get(m)) ?? '';
+  if (whole && structured(line, parser) && (!timed || parser === 'json' || name)) {
     const rest = listed(fields).filter(([n, v]) => n !== name && v !== '' && !(own.test(n) && (!/l(e?ve?)l|severity/.test(n) || toLevel(v) !== 'unknown')));
-    said = { message: values.get(name) ?? '', name, rest: [...rest.filter(([n]) => !late.test(n)), ...rest.filter(([n]) => late.test(n))] };
-  }
-  const attributes = attributesOf(e).filter(([n, v]) => values.get(n) !== v && !isOutputName(n, v));
-  if (attributes.length) {
-    const rest: Field[] = [...said?.rest ?? [], ...attributes];
-    said = { message: e.line, name: '', ...said, rest: [...rest.filter(([n]) => !late.test(n)), ...rest.filter(([n]) => late.test(n))] };
-  }
+    said = { message: message ?? '', name, rest };
+  } else if (!e.line.trim() && message) said = { message, name, rest: [] };
+  const leading = [...request?.fields ?? [], duration?.field];
+  const metadata = [...new Set([...leading, error?.field, ...exception?.fields ?? [], ...attributes])]
+    .map((n = ''): Field => [n, e.meta.structuredMetadata?.[n] ?? ''])
+    .filter(([n, v]) => v && n !== name && values.get(n) !== v);
+  if (metadata.length) said = { message: e.line, name: '', ...said, rest: [...said?.rest ?? [], ...metadata] };
+  const place = ([n]: Field) => (leading.includes(n) ? leading.indexOf(n) : leading.length + Number(late.test(n)));
+  said?.rest.sort((a, b) => place(a) - place(b));
   known.set(e, said);
   return said;
 }
@@ -66,39 +66,21 @@ export function saidBy(e: Entry): Said | null {
 // headOf is the message of a line in one piece of text.
 export const headOf = (e: Entry) => saidBy(e)?.message || e.line;
 
-// thrownBy returns the exceptions of a line, and the name of the field that has their stack trace unless the message has it.
-export function thrownBy(e: Entry): { exceptions: string[]; field: string } {
-  for (const [field, text] of [['', headOf(e)], ...saidBy(e)?.rest ?? []]) {
-    const exceptions = text.includes('\n') ? exceptionsIn(plain(text)) : [];
-    if (exceptions.length) return { exceptions, field };
-  }
-  return { exceptions: [], field: '' };
+// headline says in one line what an entry is about, with the cause of a failure.
+export const headline = (e: Entry) => meaningOf(e).title ?? plain(e.line);
+
+// causeOf returns the field that says why something failed. Its label is the name as the line has it.
+export function causeOf(e: Entry) {
+  const { error } = meaningOf(e);
+  if (!error) return;
+  const [name = error.field, value = '', label = name] = saidBy(e)?.rest.find(([n]) => n === error.field) ?? [];
+  // Of an array of errors, the store names the first.
+  const text = value && fieldsIn(e).arrays.has(name) ? plain(value).replace(/\s+/g, ' ') : error.text;
+  return { name, label: plain(label), text };
 }
 
-// headline says in one line what an entry, or the text of a line or pattern, is about: its exception if it has a stack trace, then
-// its message without time, level and trace ID. For an access log it is the request.
-export function headline(of: Entry | string): string {
-  const e = typeof of === 'string' ? { ts: '', id: '', line: of, labels: {}, meta: {} } : of;
-  const text = plain(headOf(e)), [exception = ''] = thrownBy(e).exceptions;
-  const request = requestIn(text, e);
-  if (request) return `${request.status} ${request.method} ${request.target}`;
-  const message = text.slice(headerOf(text).from).trimStart().split('\n')[0].replace(exception && traceback, '');
-  return exception.includes(message) ? exception : exception ? `${exception} · ${message}` : message;
-}
-
-// traceback is how Python announces its frames.
-export const traceback = /[ +]*(Exception Group )?Traceback \(most recent call last\):$/;
-
-const traceName = /^(trace_?id|otel_trace_?id|trace|request_?id|correlation_?id)$/i;
-
-// traceInText finds an ID that no parser gives alone: "[traceId=1f…,spanId=2e…]", "TraceID: 1f…", a traceparent, or the
-// "[service,trace,span]" of Spring.
-const traceInText = /\btrace[_.-]?id"?\s*[=:]\s*"?([\w-]{8,})|\b00-([0-9a-f]{32})-[0-9a-f]{16}-|\[[\w.-]*,([0-9a-f]{16,32}),[0-9a-f]{16}/i;
-
-// traceOf returns the name and value of what follows a request through several services. A trace comes before a request.
+// traceOf returns the name and value of what follows a request through several services.
 export function traceOf(e: Entry): [string, string] | null {
-  const all = { ...e.labels, ...Object.fromEntries(pairsIn(e)), ...e.meta.structuredMetadata, ...e.meta.parsed };
-  const named = Object.entries(all).filter(([n]) => traceName.test(n)).map(([n, v]): [string, string] => [n, v.replace(/[,;\])].*/s, '')]);
-  const inText: [string, string] = ['trace_id', traceInText.exec(e.line)?.slice(1).find(Boolean) ?? ''];
-  return [...named.filter(([n]) => /trace/i.test(n)), inText, ...named].find(([, v]) => v.length >= 8 && !/^(0+|none|null)$/.test(v)) ?? null;
+  const { trace } = meaningOf(e);
+  return trace ? [trace.field, trace.id] : null;
 }

@@ -1,7 +1,10 @@
-// The request of a line of an access log, as rows show it.
+// The request of an entry, as rows show it.
 import type { Entry } from '../../api';
+import { seconds } from '../../units';
 import { accessFields } from '../fields/access';
+import { plain } from './ansi';
 import { headerOf } from './header';
+import { meaningOf, saidBy } from './message';
 
 export interface Request {
   status: string;
@@ -35,4 +38,26 @@ export function requestIn(text: string, entry: Entry): Request | null {
   const agent = user_agent?.replace('Mozilla/5.0 ', '');
   const rest = [agent, ...(others ?? [])].filter((word) => word && word !== '-').join(' ');
   return { status, method, target, duration, client, rest };
+}
+
+// requestInFields returns the parts of a request that fields or attributes have, and the names of these fields. Parts
+// that have a column are left out. A lone part, or a duration without a unit, needs its name and so stays a field.
+export function requestInFields(entry: Entry, columns: string[]) {
+  const { request, duration } = meaningOf(entry);
+  const rest = saidBy(entry)?.rest ?? [];
+  const fields = rest.filter(([name]) => request?.fields?.includes(name));
+  const { method = '', path = '', status = '' } = request ?? {};
+  if (!fields.length || [method, path, status].filter(Boolean).length < 2) return;
+
+  const withQuery = path && rest.find(([, value]) => value.startsWith(`${path}?`));
+  if (withQuery) fields.push(withQuery);
+  const target = withQuery ? withQuery[1] : path;
+  const inColumns = fields.filter(([name]) => columns.includes(name)).map(([, value]) => value);
+  const part = (value: string) => (inColumns.includes(value) ? '' : plain(value));
+  const timed = rest.find(([name]) => name === duration?.field && !columns.includes(name));
+  const took = timed && duration?.seconds !== undefined ? seconds(duration.seconds) : '';
+  return {
+    parts: { method: part(method), target: part(target), status: part(String(status)), took },
+    fields: [...fields, ...(timed && took ? [timed] : [])].map(([name]) => name),
+  };
 }

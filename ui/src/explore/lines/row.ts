@@ -5,13 +5,13 @@ import type { Entry } from '../../api';
 import { levelOf } from '../../level';
 import { count, seconds } from '../../units';
 import { plain, type Span, spans } from './ansi';
-import { causeOf } from './cause';
+import { attributesOf, type Constant } from './attributes';
 import { excerpt, type Piece, type Shown } from './excerpt';
 import { fold } from './fold';
 import { headerOf } from './header';
 import type { Find, Term } from './matches';
-import { saidBy, thrownBy, traceback } from './message';
-import { type Request, requestIn } from './request';
+import { causeOf, meaningOf, saidBy } from './message';
+import { type Request, requestIn, requestInFields } from './request';
 
 export interface Layout {
   find: Find;
@@ -21,7 +21,11 @@ export interface Layout {
   target: number;
   // shown are the names that have columns.
   shown: string[];
+  constant?: Constant;
 }
+
+// traceback is how Python announces its frames.
+const traceback = /[ +]*(Exception Group )?Traceback \(most recent call last\):$/;
 
 const piece = (text: string, kind = ''): Piece => ({ kind, text });
 
@@ -41,6 +45,22 @@ function requestPieces({ status, method, target, duration, client, rest }: Reque
     piece(client ? `  ${client.padEnd(pad(15))}` : ''),
     piece(rest && ` ${rest}`, 'i'),
   ];
+}
+
+// fieldPieces writes the fields of an entry with their names. Those that are hidden, or that only the details have, come
+// back if the query matched them and the row has their value nowhere else.
+function fieldPieces(entry: Entry, hidden: string[], drawn: Piece[], { find, room }: Layout): Piece[] {
+  const fields = saidBy(entry)?.rest ?? [];
+  const details: typeof fields = attributesOf(entry).filter(([name]) => !fields.some(([other]) => other === name));
+  const unseen = find.terms.filter((term) => !term.passive && !drawn.some((p) => term(p.text).length));
+  const onlyInDetails = unseen.filter((term) => !fields.some(([, value]) => term(value).length));
+  const matched = onlyInDetails.flatMap((term) => details.filter(([, value]) => term(value).length).slice(0, 1));
+  return [...fields, ...new Set(matched)].flatMap(([name, value, label = name]) => {
+    if (hidden.includes(name) && !unseen.some((term) => term(plain(value)).length)) return [];
+    const shown = room < Infinity ? plain(value).replace(/\s*\n\s*/g, ' ') : plain(value);
+    const failed = /status(_?code)?$/i.test(name) && /^[45]\d\d$/.test(shown);
+    return [piece(' '), piece(plain(label), 'i'), piece(' '), piece(shown, failed ? statusKind(shown) : '')];
+  });
 }
 
 // matchesLeftOut returns the pieces that show the matches which a row lacks. A match of a field's name and value, such
@@ -74,6 +94,12 @@ function withoutHeader(term: Term, line: string, messageStart: number): Term {
 
 const shifted = (styled: Span[], by: number) => styled.map((s) => ({ ...s, from: s.from - by, to: s.to - by }));
 
+// says tells whether a line has an exception, which the store may have shortened or introduced in its own words.
+function says(line: string, exception: string): boolean {
+  const bare = (s: string) => s.replace(/[\s:]/g, '');
+  return bare(line).includes(bare(exception.split('…')[0]));
+}
+
 // inSight tells whether the first characters of a line have a whole text, which the line may write with escapes.
 function inSight(line: Shown[], room: number, text: string): boolean {
   const bare = (s: string) => s.replace(/[\s\\]/g, '');
@@ -93,15 +119,17 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
     { kind: 'em', text: text.slice(a, b), styled: shifted(raw.styled, start + a) },
   ];
 
-  const { exceptions, field } = thrownBy(entry);
+  const { lines: exceptions = [], fields: thrownIn = [] } = meaningOf(entry).exception ?? {};
   const request = requestIn(raw.text, entry);
   const below = exceptions.map((exception) => [piece(exception, 'thrown')]);
   const textLines = text.trimEnd().split('\n');
+  const hasTrace = exceptions.length > 0 && !thrownIn.length && textLines.length > 2;
+  const exceptionIsDeep = hasTrace && !textLines.slice(0, 2).some((line) => says(line, exceptions[0]));
   let lines: Piece[][];
   let rest = '';
   if (request) lines = [requestPieces(request, layout.target)];
   else if (whole) lines = [message(0, text.length)];
-  else if (exceptions.length && !field && !textLines.slice(0, 2).some((line) => line.includes(exceptions[0]))) {
+  else if (exceptionIsDeep) {
     const first = textLines[0].replace(traceback, '');
     lines = [...(first ? [message(0, first.length)] : []), ...below];
     rest = `+ ${count(textLines.length - lines.length)} lines`;
@@ -113,22 +141,27 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
       ...[...text.slice(a, b).trimEnd().matchAll(/^.*/gm)].map((m) => message(a + m.index, a + m.index + m[0].length)),
     ]);
   }
-  if (field) lines.push(...below);
+  const visible = lines.flat().map((p) => (whole || p.kind === 'thrown' ? p.text : p.text.slice(0, room)));
+  // The exception of a field must be in sight to its end. That of the message is not repeated for its length alone.
+  const enough = thrownIn.length ? Infinity : room / 2;
+  const isVisible = (exception: string) => visible.some((line) => says(line, exception.slice(0, enough)));
+  lines.push(...below.filter(([exception]) => !isVisible(exception.text)));
+  // A record may have nothing but an exception.
+  if (!text && lines.length > 1) lines.shift();
 
   const [first] = lines;
+  const served = request ? undefined : requestInFields(entry, layout.shown);
+  for (const [part, value] of Object.entries(served?.parts ?? {})) {
+    if (value) first.push(piece(' '), piece(value, part === 'status' ? statusKind(value) : ''));
+  }
   const found = causeOf(entry);
   const cause = found && !layout.shown.includes(found.name) ? found : undefined;
   const causePieces = cause ? [piece(' '), piece(cause.label, 'i'), piece(' '), piece(cause.text, 'cause')] : [];
   // Plain text already has its pairs.
   if (said?.rest.some(([name]) => name === cause?.name)) first.push(...causePieces);
   if (source && !request) first.push(piece(` ${source}`, 'i'));
-  for (const [name, value, label = name] of said?.rest ?? []) {
-    if (name === cause?.name) continue;
-    const shown = room < Infinity ? plain(value).replace(/\s*\n\s*/g, ' ') : plain(value);
-    if ((layout.shown.includes(name) || name === field) && !find(shown).length) continue;
-    const failed = /status(_?code)?$/i.test(name) && /^[45]\d\d$/.test(shown);
-    first.push(piece(' '), piece(plain(label), 'i'), piece(' '), piece(shown, failed ? statusKind(shown) : ''));
-  }
+  const elsewhere = [...layout.shown, ...thrownIn, ...(served?.fields ?? []), ...(cause ? [cause.name] : [])];
+  first.push(...fieldPieces(entry, [...elsewhere, ...(layout.constant?.(entry) ?? [])], lines.flat(), layout));
   const terms = find.terms.map((term) => withoutHeader(term, raw.text, start));
   first.push(...matchesLeftOut(plain(entry.line), lines.flat(), terms));
 

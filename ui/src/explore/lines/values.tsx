@@ -12,7 +12,7 @@ import type { Choice } from '../menu';
 import { plain } from './ansi';
 import { LineText } from './linetext';
 import type { Find } from './matches';
-import { own } from './message';
+import { own, saidBy } from './message';
 
 // Item is a row of the table. It has no `field` if it is an object or array, or if no filter finds its value.
 interface Item {
@@ -42,12 +42,14 @@ export function itemsOf(entry: Entry): Record<'Fields' | 'Labels', Item[]> {
     return { ...item, field: { ...names, value, from: 'json', stage } };
   });
   const inTree = new Set(tree.map(({ field }) => `${field?.name}=${field?.value}`));
-  // What the header of the panel says already comes last.
+  // The record's own attributes come before those of its process. What the header of the panel says already comes last.
+  const inRow = new Set(saidBy(entry)?.rest.map(([name]) => name));
+  const place = (v: Value) => (own.test(v.name) ? 2 : Number(v.from === 'metadata' && !inRow.has(v.name)));
   const others = all
     .filter((v) => v.from !== 'label' && !inTree.has(`${v.name}=${v.value}`))
     .filter((v) => v.from !== 'json')
     .filter((v) => v.from !== 'parsed' || !arrays.has(v.name))
-    .sort((a, b) => Number(own.test(a.name)) - Number(own.test(b.name)));
+    .sort((a, b) => place(a) - place(b));
   return { Fields: [...tree, ...others.map(flat)], Labels: all.filter((v) => v.from === 'label').map(flat) };
 }
 

@@ -5,16 +5,27 @@ import { Notice, Restricted } from '../../parts';
 import { count, seconds } from '../../units';
 import { copy } from '../fields/choices';
 import { draw } from '../fields/clicks';
-import { causeOf } from '../lines/cause';
 import { ownSelector } from '../lines/like';
-import { headline, saidBy } from '../lines/message';
-import { longest, partsOf } from './trace';
+import { headline, meaningOf, saidBy } from '../lines/message';
+import { requestInFields } from '../lines/request';
+import { longest, partsOf, type Part } from './trace';
 import './trace.css';
 
 interface Props { id: string; entries: Entry[]; cut: boolean; current: string; show: (e: Entry) => void; back: () => void; run: (query: string) => void }
 
 const scale = [0, 0.25, 0.5, 0.75];
 const time = (ms: number) => (ms === 0 ? '0' : seconds(ms / 1e3));
+
+// Message has the title of a line, its request and its first fields. A duration whose unit is unknown is one of these.
+function Message({ part: { entry, by }, id }: { part: Part; id: string }) {
+  const said = saidBy(entry), { error, exception } = meaningOf(entry), request = requestInFields(entry, [by?.name ?? '']);
+  const title = said?.message === '' && !exception && !error ? '' : headline(entry);
+  const cause = said && error && title.endsWith(`: ${error.text}`) ? error.text : '';
+  const elsewhere = [by?.name, error && title.includes(error.text) && error.field, ...exception?.fields ?? [], ...request?.fields ?? []];
+  const fields = said?.rest.filter(([n, v]) => !elsewhere.includes(n) && v !== id && !v.includes('\n')).slice(0, 4).map(([n, v, path = n]) => `${path} ${v}`) ?? [];
+  const rest = [Object.values(request?.parts ?? {}).filter((part) => !title.includes(part)).join(' ').trim(), ...fields].filter(Boolean).join(' · ');
+  return <code class="cut" title={`${title} ${rest}`.slice(0, 1000)}><em>{cause ? title.slice(0, -cause.length - 2) : title}</em>{cause && <b class="cause"> {cause}</b>}{rest && ` ${rest}`}</code>;
+}
 
 // TraceView shows the lines of one request on one time axis. A service stands below the one that waits for it.
 export function TraceView({ id, entries, cut, current, show, back, run }: Props) {
@@ -23,6 +34,7 @@ export function TraceView({ id, entries, cut, current, show, back, run }: Props)
   const by = most?.parts[0].by;
   const lines = most?.parts.length ?? 0, untimed = [...most?.untimed ?? []].join(', ');
   const services = new Set(parts.map((p) => p.who)).size, coarse = [...new Set(parts.filter((p) => p.coarse).map((p) => p.who))].join(', ');
+  const inferred = [...new Set(parts.filter((p) => p.took && meaningOf(p.entry).duration?.seconds === undefined).map((p) => p.who))].join(', ');
   return (
     <section class="trace scroll" aria-label="Trace">
       <header><button class="b quiet icon" aria-label="Back to results" title="Back (Esc)" onClick={back}><Icon name="arrow-left" /></button><h2>Trace</h2><code class="cut">{id}</code>
@@ -33,11 +45,10 @@ export function TraceView({ id, entries, cut, current, show, back, run }: Props)
       <ol>
         <li class="th" aria-hidden="true"><span>Service</span><span>Message</span><span class="num">Start, ms</span><span class="num">Duration</span><span class="scale">{scale.map((s) => <i key={s}>{time(s * span)}</i>)}</span></li>
         {parts.map((p) => {
-          const said = saidBy(p.entry), cause = causeOf(p.entry);
           return (
             <li key={p.entry.id} class={p.coarse ? `${p.level} coarse` : p.level} aria-current={p.entry.ts === current || undefined} onClick={() => show(p.entry)}>
               <button class="who cut" title={p.who} style={{ paddingLeft: `${p.depth * 12}px` }} aria-label={`${p.who}, ${p.level}: open line`}>{p.who}</button>
-              <code class="cut" title={p.entry.line.slice(0, 1000)}><em>{said?.message === '' ? '' : headline(p.entry)}</em>{cause && said && <b class="cause"> {cause.text}</b>}{said?.rest.filter(([n, v]) => n !== cause?.name && v !== id && n !== p.by?.name && !v.includes('\n')).slice(0, 4).map(([n, v, path = n]) => ` ${path} ${v}`).join(' ·')}</code>
+              <Message part={p} id={id} />
               <span class="num">{p.coarse && '≈ '}+{count(Math.round(p.began))}</span><span class="num">{p.took ? `${count(Math.round(p.took))} ms` : ''}</span>
               <span class="lane2"><i style={{ left: `${(100 * p.began) / span}%`, width: `${(100 * p.took) / span}%` }} /></span>
             </li>
@@ -45,8 +56,9 @@ export function TraceView({ id, entries, cut, current, show, back, run }: Props)
         })}
       </ol>
       {coarse && parts.length > 1 && <p class="estimate quiet">≈ Timestamps from {coarse} have whole seconds only, so these start times are estimated from the other lines. Durations are as logged.</p>}
+      {inferred && <p class="estimate quiet">Durations from {inferred} were logged without a unit. It is inferred from the timestamps.</p>}
       {!cut && most && most.took > 0 && parts.length > 1 && (
-        <p class="found"><Icon name="timer" /><span>{untimed ? <>{seconds(most.took / 1e3)} were spent in <b>{untimed}</b> or {most.who}. Lines from {untimed} have no duration.</>
+        <p class="found"><Icon name="timer" /><span>{untimed ? <>{seconds(most.took / 1e3)} were spent in <b>{untimed}</b> or {most.who}. Lines from {untimed} have no duration{parts.some((p) => most.untimed.has(p.who) && meaningOf(p.entry).duration) && ' with a unit'}.</>
           : <>Most time was spent in <b>{most.who}</b>: {seconds(most.took / 1e3)} in {lines === 1 ? '1 line' : `${lines} lines`}.</>}</span>
           {by && <button class="b" onClick={() => run(draw(ownSelector(most.parts[0].entry), by))}>Chart {by.name} of {most.who}</button>}</p>
       )}

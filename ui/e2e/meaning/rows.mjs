@@ -1,0 +1,219 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { chained, go, java, node, python, traceId } from '../list/stacks.mjs';
+import { source } from '../source.mjs';
+import { read } from './read.mjs';
+
+const { filterValue, valuesOf } = await source('explore/fields/clicks.ts');
+const { fieldsOf } = await source('explore/fields/fields.ts');
+const { constantIn } = await source('explore/lines/attributes.ts');
+const { matcher } = await source('explore/lines/matches.ts');
+const { rowOf } = await source('explore/lines/row.ts');
+
+const entry = (line, attributes) => read(line, { detected_level: 'error', ...attributes });
+
+// row returns what is in sight of a row, with «» around its matches.
+async function row(line, { filters = '', room = 200, target = 0, attributes, shown = [] } = {}) {
+  const { lines, rest } = rowOf(await entry(line, attributes), {
+    find: matcher(`{a="b"} ${filters}`),
+    room,
+    target,
+    shown,
+  });
+  const inSight = (pieces) => {
+    const characters = pieces.flatMap(({ text, from, to, hits }) =>
+      [...text]
+        .map((c, i) => (hits.some(([a]) => a === i) ? '«' : '') + c + (hits.some(([, b]) => b === i + 1) ? '»' : ''))
+        .slice(from, to),
+    );
+    return characters.slice(0, room - 1).join('');
+  };
+  return [...lines.map(inSight), ...(rest ? [rest] : [])];
+}
+
+test('the exception of a stack trace is in its row', async () => {
+  const head = `2026-03-17 14:05:09,120 ERROR payments [trace_id=${traceId}] charge failed\n`;
+  const closed = 'Caused by java.io.IOException: closed';
+  const key = "KeyError: 'postal_code'";
+  assert.deepEqual(await row(head + python), ['charge failed payments', key, '+ 6 lines']);
+  assert.deepEqual(await row(python), [key, '+ 6 lines']);
+  assert.deepEqual((await row(head + chained)).slice(1, 3), [
+    'payments.errors.TaxError: no rate for order 7',
+    `Caused by ${key}`,
+  ]);
+  assert.deepEqual(await row(JSON.stringify({ msg: 'failed', exc_info: python, n: 1 })), ['failed n 1', key]);
+  assert.deepEqual(await row('failed', { attributes: { exception_stacktrace: java } }), [
+    'failed',
+    java.split('\n')[0],
+    closed,
+  ]);
+  assert.deepEqual(await row(head + java), [
+    'charge failed payments',
+    ...java.split('\n').slice(0, 2),
+    closed,
+    '+ 4 lines',
+  ]);
+  assert.equal((await row(go))[0], go.split('\n')[0]);
+  assert.deepEqual(await row(node), ['/app/cart.js:10', node.split('\n')[4], '+ 5 lines']);
+});
+
+test('rows have arrays, and the names of the line', async () => {
+  const order = {
+    msg: 'placed',
+    http: { status: 200 },
+    items: [{ sku: 'A', n: 1 }, { sku: 'B' }],
+    tags: [],
+    m: [[1], [2]],
+  };
+  assert.deepEqual(await row(JSON.stringify(order)), [
+    'placed http.status 200 items.sku [A, B] items.n [1] tags [] m [1, 2]',
+  ]);
+  assert.deepEqual(await row('{"tags":["gift"]}'), [' tags [gift]']);
+  const { nodes } = fieldsOf('{"a b":[{"c":[12345678901234567890]}],"d":{"e":null}}');
+  assert.deepEqual(
+    nodes.map((n) => [n.depth, n.key, n.name, n.each, n.value ?? n.opens + n.size].join(' ')),
+    [
+      '0 a b a_b  [1',
+      '1 0 a_b ["a b"][*] {1',
+      '2 c a_b_c ["a b"][*].c [1',
+      '3 0 a_b_c ["a b"][*].c[*] 12345678901234567890',
+      '0 d d  {1',
+      '1 e d_e  0',
+    ],
+  );
+});
+
+const request = '192.0.2.7 - - [17/Mar/2026:07:35:53 +0000] "POST /api/checkout/confirm?step=2 HTTP/1.1" 502 157';
+const access = `${request} "https://shop.example/cart" "curl/8.5.0" rt=0.036 upstream=orders`;
+
+test('the row of an access log begins with the status', async () => {
+  const whole = '502 POST /api/checkout/confirm?step=2 36 ms  192.0.2.7 curl/8.5.0 upstream=orders';
+  assert.deepEqual(await row(access), [whole]);
+  assert.match((await row(access, { target: 12 }))[0], /^502 POST \/api\/checko… {3}36 ms {2}192.0.2.7 {7}curl/);
+  assert.deepEqual(await row('INFO:     10.0.0.1:5123 - "GET / HTTP/1.1" 200 OK'), ['200 GET /  10.0.0.1 OK']);
+  const sentence = 'giving up on "GET / HTTP/1.1" 502 after 3 tries';
+  assert.deepEqual(await row(sentence), [sentence]);
+});
+
+test('each searched word is in sight, wherever the line has it', async () => {
+  const filler = (n) => Array.from({ length: n }, (_, i) => `word${i}`).join(' ');
+  for (const room of [40, 62, 100, 170]) {
+    for (const n of [0, 3, 9, 30, 400, 3000]) {
+      for (const [line, attributes] of [
+        [`${filler(n)} MATCHA ${filler(n)} gift ${filler(n)}`],
+        [JSON.stringify({ msg: filler(n), a: filler(n), items: [{ sku: 'TEA' }, { sku: 'MATCHA' }], tags: ['gift'] })],
+        [filler(n), { a: filler(n), b: 'MATCHA', c: `${filler(n)}\ngift` }],
+        [`12:00:00 ERROR [trace_id=MATCHA] ${filler(n)}\n${python.replace('rate_for', 'gift')}`],
+        [`${request.replace('step', `${filler(n).replaceAll(' ', '&')}gift`)} "https://MATCHA/" "curl"`],
+      ]) {
+        const text = (await row(line, { filters: '|~ "(?i)matcha" |= "gift"', room, target: 20, attributes })).join(
+          '\n',
+        );
+        assert.ok(text.includes('«MATCHA»') && text.includes('«gift»'), `${room}, ${n}: ${text}`);
+      }
+    }
+  }
+  assert.deepEqual(await row('{"msg":"done","status":500}', { filters: '|= `"status":500`' }), ['done status «500»']);
+  const filters = '| json tags="tags[*]" | tags="gift"';
+  assert.deepEqual(await row('{"msg":"done","tags":["gifted","gift"]}', { filters }), ['done tags [gifted, «gift»]']);
+  assert.deepEqual(await row('a short line', { filters: '|= "line"' }), ['a short «line»']);
+});
+
+test('the pairs that the store sends are fields', async () => {
+  const sent = await entry(`ERROR [trace_id=${traceId} span_id=b7] failed at /a?i=1 user=ann`);
+  const values = valuesOf(sent);
+  assert.deepEqual(Object.fromEntries(values.map((v) => [v.name, v.value])), {
+    trace_id: traceId,
+    span_id: 'b7',
+    user: 'ann',
+    detected_level: 'error',
+  });
+  const span = values.find((v) => v.name === 'span_id');
+  assert.match(filterValue('{a="b"}', '=', span), /^\{a="b"\} \| label_format span_id=`.*` \| span_id="b7"$/);
+  assert.match(filterValue('{a="b"} | logfmt', '=', span), /` \| logfmt \| span_id="b7"$/);
+});
+
+test('the error of a line follows its message, or stands below it', async () => {
+  const far = 'x'.repeat(300);
+  const json = (fields, options) => row(JSON.stringify({ msg: 'failed', far, ...fields }), options);
+  for (const name of ['error', 'err', 'Error', 'errorMessage', 'lastError', 'error.message', 'exception']) {
+    assert.ok((await json({ [name]: 'disk full' }))[0].startsWith(`failed ${name} disk full far x`), name);
+  }
+  assert.match((await json({ error: { code: 28, message: 'disk full' } }))[0], /^failed error.message disk full far/);
+  assert.match(
+    (await json({ errors: [{ message: 'a' }, { message: 'b' }] }))[0],
+    /^failed errors.message \[a, b\] far/,
+  );
+  assert.equal((await json({}, { attributes: { exception_message: 'disk full' } }))[1], 'disk full');
+  assert.equal((await json({ msg: far, error: 'disk\nfull' }))[1], 'error disk full');
+  assert.equal((await row(`msg=${far} err="disk full"`))[1], 'err disk full');
+  assert.equal((await row(`cannot write ${far} err="disk full"`))[1], 'err disk full');
+  assert.equal((await row(`cannot write\t{"far": "${far}", "error": "disk full"}`))[1], 'error disk full');
+  assert.equal((await row('cannot write err="no \\"disk\\""')).length, 1, 'an error in sight is not repeated');
+
+  const matched = await json({ error: 'the disk is quite full', user: 'ann' }, { filters: '|= "ann"', room: 50 });
+  assert.match(matched[0], /«ann»/);
+  assert.equal(matched[1], 'error the disk is quite full');
+
+  for (const fields of [{ error: null }, { err: '<nil>' }, { error: false }, { errors: 0 }, { stderr: 'text' }]) {
+    assert.match((await json(fields)).join('\n'), /^failed far x+$/);
+  }
+});
+
+test('the words of a pattern cut no message, and other filters still bring their match into sight', async () => {
+  const message = 'the ledger refused the booking because the account is frozen';
+  const line = `ERROR TraceID: ${traceId} SpanID: 00f067aa0ba902b7 ${message}`;
+  const filters = '|> "ERROR TraceID: <_> SpanID: <_> the ledger <_>"';
+  assert.deepEqual(await row(line, { filters, room: 70 }), [message.replace('the ledger', '«$&»')]);
+  assert.deepEqual(await row(line, { filters: `|= "${line}"`, room: 70 }), [`«${message}»`]);
+  assert.match((await row(line, { filters: `${filters} |= "00f067"`, room: 70 }))[0], /«00f067»/);
+});
+
+test('JSON and logfmt behind a timestamp show their message first', async () => {
+  const time = '2026-03-17T14:05:09.120345678Z';
+  const json = '{"level":"error","caller":"pay.go:41","msg":"card declined"}';
+  const want = ['card declined caller pay.go:41'];
+  assert.deepEqual(await row(`${time} ${json}`), want);
+  assert.deepEqual(await row(`${time} stderr F ${json}`), want);
+  assert.deepEqual(await row(`${time} level=error caller=pay.go:41 msg="card declined"`), want);
+  assert.deepEqual(await row(`${time} got ${json}`), [`got ${json}`]);
+});
+
+const resource = { host_name: 'web-7', process_executable_path: '/usr/bin/node', severity_number: '9' };
+
+test('a row has the message, the request and its duration, and then the attributes of the record', async () => {
+  const served = { http_request_method: 'GET', url_path: '/cart', http_response_status_code: '200' };
+  const attributes = { ...resource, ...served, basket: '7', duration_ms: '12' };
+  assert.deepEqual(await row('served', { attributes }), ['served GET /cart 200 12 ms basket 7']);
+  assert.deepEqual(await row('served', { attributes, shown: ['url_path', 'duration_ms'] }), [
+    'served GET 200 basket 7',
+  ]);
+  assert.match((await row('served', { attributes, filters: '|= "web-7"' }))[0], /basket 7 host_name «web-7»$/);
+  assert.deepEqual(await row('served', { attributes: { ...served, basket: '7', duration: '638686598' } }), [
+    'served GET /cart 200 duration 638686598 basket 7',
+  ]);
+  assert.deepEqual(await row('user=ann took=7ms status=404 path="/a?b=c" method=GET msg=served'), [
+    'served GET /a?b=c 404 7 ms user ann',
+  ]);
+  assert.deepEqual(await row('msg=opened path=/etc/hosts'), ['opened path /etc/hosts']);
+  assert.deepEqual(await row('served it method=GET path=/a status=200'), ['served it method=GET path=/a status=200']);
+});
+
+test('an event without a body shows its name and its exception', async () => {
+  const thrown = { ...resource, exception_type: 'TypeError', exception_message: 'no price' };
+  assert.deepEqual(await row('', { attributes: { ...thrown, event_name: 'cart.failed' } }), [
+    'cart.failed',
+    'TypeError: no price',
+  ]);
+  assert.deepEqual(await row('', { attributes: thrown }), ['TypeError: no price']);
+  assert.deepEqual(await row('TypeError: no price', { attributes: thrown }), ['TypeError: no price']);
+});
+
+test('an attribute is constant only if different messages share it', async () => {
+  const failed = [
+    await entry('order 1 failed', { team: 'shop', db: 'b' }),
+    await entry('order 2 failed', { team: 'shop', db: 'b' }),
+  ];
+  assert.deepEqual(constantIn(failed)(failed[0]), []);
+  assert.deepEqual(constantIn([...failed, await entry('paid', { team: 'shop', db: 'a' })])(failed[0]), ['team']);
+});
