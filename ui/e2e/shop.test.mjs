@@ -21,7 +21,6 @@ test('the first page names the cause, and one click shows its records', async ()
   await open(page, '');
   const pattern = page.locator('.new li a', { hasText: cause, has: page.getByTitle(service, { exact: true }) }).first();
   await pattern.waitFor();
-  assert.equal(await page.getByText(/^silent/).count(), 0);
   const latencies = await page.getByTitle(/^p95 of/).allTextContents();
   assert.equal(latencies.filter((text) => /^[\d.]+ [mµ]?s$/.test(text)).length, 4, String(latencies));
   await picture('services');

@@ -13,12 +13,17 @@ export function fixedRange(range: Range): Range {
   return { from: String(start), to: String(end) };
 }
 
-// lineHash tells a line from others of the same instant. It is FNV-1a over the labels and the text.
-export function lineHash(entry: Entry): string {
-  const text = JSON.stringify(Object.entries(entry.labels).sort()) + entry.line;
+function fnv1a(text: string): string {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return (hash >>> 0).toString(36);
+}
+
+// lineHash tells a line from others of the same instant. Its first part covers the labels and the text. The second
+// covers the attributes, in which alone events without a body differ.
+export function lineHash({ labels, line, meta }: Entry): string {
+  const sorted = (set = {}) => JSON.stringify(Object.entries(set).sort());
+  return `${fnv1a(sorted(labels) + line)}_${fnv1a(sorted(meta.structuredMetadata))}`;
 }
 
 // lineParams are the parameters of a place that opens a line, with five minutes on each side.
@@ -28,8 +33,9 @@ export function lineParams(query: string, entry: Entry, columns: string[]): Reco
   return { q: query, ...times, line: entry.ts, hash: lineHash(entry), cols: columns.join(',') };
 }
 
-// linkedLine finds the line of a link.
+// linkedLine finds the line of a link. The first part of a hash is enough, since a query may drop attributes.
 export function linkedLine(entries: Entry[], ts: string, hash: string): Entry | undefined {
   const sameTime = entries.filter((entry) => entry.ts === ts);
-  return hash ? sameTime.find((entry) => lineHash(entry) === hash) : sameTime[0];
+  const matching = (prefix: string) => sameTime.find((entry) => lineHash(entry).startsWith(prefix));
+  return matching(hash) ?? matching(hash.split('_')[0]);
 }

@@ -57,3 +57,10 @@ test('the lines around an instant are in the order of the list', async () => {
   assert.deepEqual(await around('backward', '4'), ['65432', true, true]);
   assert.deepEqual(await around('forward', '2'), ['1234', false, true]);
 });
+
+test('a link tells events of one instant apart, and a hash of the text alone still finds its line', async () => {
+  const { lineHash, linkedLine } = await source('links.ts');
+  const entries = [entry('', { event_name: 'served' }), entry('', { event_name: 'failed' }), entry('text')];
+  for (const one of entries) assert.equal(linkedLine(entries, '1', lineHash(one)), one);
+  assert.equal(linkedLine(entries, '1', lineHash(entries[2]).split('_')[0]), entries[2]);
+});

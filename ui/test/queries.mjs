@@ -64,7 +64,7 @@ test('alerts above, below and without lines', () => {
   assert.equal(ruleExpr({ query: count, when: 'none' }), 'absent_over_time({a="b"} |= "x" [10m])');
   const rule = { name: 'A', query: count, when: 'above', threshold: 1, wait: '1m', severity: 'info' };
   const yaml = (of) => ruleYAML('A', toStored(of));
-  assert.match(yaml({ ...rule, lines: true }), /lines: "\{\{ range lines 3 \}\}\{\{ \.Line \}\}\\n\{\{ end \}\}"/);
+  assert.match(yaml({ ...rule, lines: true }), /lines: "\{\{ range lines 3 \}\}\{\{ \. \}\}\\n\{\{ end \}\}"/);
   assert.doesNotMatch(yaml(rule), /lines/);
 });
 

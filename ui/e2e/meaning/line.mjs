@@ -19,7 +19,7 @@ test('the message comes first, and no text is lost', async () => {
     'done a_b=1 z=true trace_id=t1',
   );
   assert.equal(await said('level=warn msg="a b" took=7ms'), 'a b took=7ms');
-  assert.equal(await said('level=7 took=7ms'), ' took=7ms level=7', 'what is no level is a field');
+  assert.equal(await said('level=7 took=7ms'), ' level=7 took=7ms', 'what is no level is a field');
   for (const text of ['asked by level=warn trace=x', 'plain', '{"cut":"of', '{"a":1} and more', 'GET /x?a=b 200'])
     assert.equal(await said(text), null, text);
 });
@@ -76,4 +76,9 @@ test('the ID of a trace is found wherever it stands', async () => {
   }
   assert.equal(traceOf(await read('hello', { trace_id: id }))[1], id);
   assert.equal(traceOf(await read('trace_id=00000000000000000000000000000000')), null);
+});
+
+test('a row has the level that a copied number or letter means', async () => {
+  const { levelOf } = await source('level.ts');
+  for (const detected_level of ['50', 'E']) assert.equal(levelOf(await read('failed', { detected_level })), 'error');
 });

@@ -150,6 +150,7 @@ test('the error of a line follows its message, or stands below it', async () => 
   assert.equal((await row(`cannot write ${far} err="disk full"`))[1], 'err disk full');
   assert.equal((await row(`cannot write\t{"far": "${far}", "error": "disk full"}`))[1], 'error disk full');
   assert.equal((await row('cannot write err="no \\"disk\\""')).length, 1, 'an error in sight is not repeated');
+  assert.deepEqual(await row('msg=retry error_type=timeout'), ['retry error_type timeout']);
 
   const matched = await json({ error: 'the disk is quite full', user: 'ann' }, { filters: '|= "ann"', room: 50 });
   assert.match(matched[0], /«ann»/);

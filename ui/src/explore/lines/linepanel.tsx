@@ -13,7 +13,7 @@ import { Likeness } from './likeness';
 import { Words } from './linetext';
 import type { Find } from './matches';
 import { Menu, type MenuAt } from '../menu';
-import { causeOf, meaningOf, saidBy, traceOf } from './message';
+import { causeOf, exceptionsOf, saidBy, traceOf } from './message';
 import type { Offer } from './values';
 import './panel.css';
 
@@ -45,7 +45,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
   // The frames of a stack trace are not wrapped, so that each has one row.
   const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
   // An exception that does not stand before the frames is repeated on top.
-  const thrown = (meaningOf(entry).exception?.lines ?? []).filter((line) => !text.slice(0, frames).includes(line));
+  const thrown = exceptionsOf(entry).filter((line) => !text.slice(0, frames).includes(line));
   return (
     <Panel label="Line" close={close} title={<><h2 class="unseen">Line</h2><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
       steps={<><Do icon="chevron-up" label="Previous line" title="Previous line (K)" act={() => step(-1)} /><Do icon="chevron-down" label="Next line" title="Next line (J)" act={() => step(1)} /></>}>

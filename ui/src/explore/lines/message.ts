@@ -57,7 +57,8 @@ export function saidBy(e: Entry): Said | null {
     .map((n = ''): Field => [n, e.meta.structuredMetadata?.[n] ?? ''])
     .filter(([n, v]) => v && n !== name && values.get(n) !== v);
   if (metadata.length) said = { message: e.line, name: '', ...said, rest: [...said?.rest ?? [], ...metadata] };
-  const place = ([n]: Field) => (leading.includes(n) ? leading.indexOf(n) : leading.length + Number(late.test(n)));
+  // Without a request, the fields of a line keep the order that its author chose.
+  const place = ([n]: Field) => (request && leading.includes(n) ? leading.indexOf(n) : leading.length + Number(late.test(n)));
   said?.rest.sort((a, b) => place(a) - place(b));
   known.set(e, said);
   return said;
@@ -67,7 +68,10 @@ export function saidBy(e: Entry): Said | null {
 export const headOf = (e: Entry) => saidBy(e)?.message || e.line;
 
 // headline says in one line what an entry is about, with the cause of a failure.
-export const headline = (e: Entry) => meaningOf(e).title ?? plain(e.line);
+export const headline = (e: Entry) => plain(meaningOf(e).title ?? e.line);
+
+// exceptionsOf returns the line of an entry's exception, and that of its root cause.
+export const exceptionsOf = (e: Entry) => meaningOf(e).exception?.lines.map((line) => plain(line)) ?? [];
 
 // causeOf returns the field that says why something failed. Its label is the name as the line has it.
 export function causeOf(e: Entry) {
@@ -75,7 +79,7 @@ export function causeOf(e: Entry) {
   if (!error) return;
   const [name = error.field, value = '', label = name] = saidBy(e)?.rest.find(([n]) => n === error.field) ?? [];
   // Of an array of errors, the store names the first.
-  const text = value && fieldsIn(e).arrays.has(name) ? plain(value).replace(/\s+/g, ' ') : error.text;
+  const text = value && fieldsIn(e).arrays.has(name) ? plain(value).replace(/\s+/g, ' ') : plain(error.text);
   return { name, label: plain(label), text };
 }
 

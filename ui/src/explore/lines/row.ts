@@ -10,7 +10,7 @@ import { excerpt, type Piece, type Shown } from './excerpt';
 import { fold } from './fold';
 import { headerOf } from './header';
 import type { Find, Term } from './matches';
-import { causeOf, meaningOf, saidBy } from './message';
+import { causeOf, exceptionsOf, meaningOf, saidBy } from './message';
 import { type Request, requestIn, requestInFields } from './request';
 
 export interface Layout {
@@ -94,6 +94,15 @@ function withoutHeader(term: Term, line: string, messageStart: number): Term {
 
 const shifted = (styled: Span[], by: number) => styled.map((s) => ({ ...s, from: s.from - by, to: s.to - by }));
 
+// thrownBy returns the exceptions that get lines of their own, and the fields that have them. A single word, as in
+// error_type=timeout, needs its name and so stays a field.
+function thrownBy(entry: Entry): { exceptions: string[]; thrownIn: string[] } {
+  const exceptions = exceptionsOf(entry);
+  const { fields = [], stack_field } = meaningOf(entry).exception ?? {};
+  const isWord = fields.length === 1 && !stack_field && /^[\w.]+$/.test(exceptions[0]);
+  return isWord ? { exceptions: [], thrownIn: [] } : { exceptions, thrownIn: fields };
+}
+
 // says tells whether a line has an exception, which the store may have shortened or introduced in its own words.
 function says(line: string, exception: string): boolean {
   const bare = (s: string) => s.replace(/[\s:]/g, '');
@@ -119,7 +128,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
     { kind: 'em', text: text.slice(a, b), styled: shifted(raw.styled, start + a) },
   ];
 
-  const { lines: exceptions = [], fields: thrownIn = [] } = meaningOf(entry).exception ?? {};
+  const { exceptions, thrownIn } = thrownBy(entry);
   const request = requestIn(raw.text, entry);
   const below = exceptions.map((exception) => [piece(exception, 'thrown')]);
   const textLines = text.trimEnd().split('\n');

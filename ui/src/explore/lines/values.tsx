@@ -12,7 +12,7 @@ import type { Choice } from '../menu';
 import { plain } from './ansi';
 import { LineText } from './linetext';
 import type { Find } from './matches';
-import { own, saidBy } from './message';
+import { meaningOf, own, saidBy } from './message';
 
 // Item is a row of the table. It has no `field` if it is an object or array, or if no filter finds its value.
 interface Item {
@@ -44,7 +44,11 @@ export function itemsOf(entry: Entry): Record<'Fields' | 'Labels', Item[]> {
   const inTree = new Set(tree.map(({ field }) => `${field?.name}=${field?.value}`));
   // The record's own attributes come before those of its process. What the header of the panel says already comes last.
   const inRow = new Set(saidBy(entry)?.rest.map(([name]) => name));
-  const place = (v: Value) => (own.test(v.name) ? 2 : Number(v.from === 'metadata' && !inRow.has(v.name)));
+  const place = ({ name, from }: Value) => {
+    if (own.test(name)) return 3;
+    if (name === meaningOf(entry).exception?.stack_field) return 1; // It may fill many screens.
+    return from === 'metadata' && !inRow.has(name) ? 2 : 0;
+  };
   const others = all
     .filter((v) => v.from !== 'label' && !inTree.has(`${v.name}=${v.value}`))
     .filter((v) => v.from !== 'json')
