@@ -53,7 +53,7 @@ func TestEstimateOfOrdinaryRules(t *testing.T) {
 		return float64(stats.HeapAlloc)
 	}
 	for _, expr := range []string{
-		`sum by (pod) (rate({namespace=~"team%d-.*", container!~"proxy.*"} |~ "(?i)error|fatal" !~ "healthz" [5m])) > 5`,
+		`sum by (pod) (rate({namespace=~"team%d-.*", container!~"proxy.*"} |~ "(?i)error|fatal" !~ "ping" [5m])) > 5`,
 		`sum(count_over_time({app="shop%d"} | json | status=~"5.." | path!~"/(health|ready)z?" [5m])) > 0`,
 	} {
 		before := heap()

@@ -127,13 +127,13 @@ func TestSurvivorFlushesOnceForALoss(t *testing.T) {
 
 func TestSurvivorDoesNotFlushWithoutALoss(t *testing.T) {
 	for name, event := range map[string]func(c *testCluster){
-		"crash":                     func(c *testCluster) { c.kill("b"); pass(time.Minute); c.start("b") },
-		"clean stop and empty disk": func(c *testCluster) { c.leave("b"); c.wipe("b"); pass(time.Minute); c.start("b") },
-		"clean stop and new name":   func(c *testCluster) { c.leave("b"); c.start("d") },
-		"partition":                 func(c *testCluster) { c.setCut("b", true) },
-		"new member is cut off":     func(c *testCluster) { c.setCut("d", true); c.start("d") },
-		"new member, then a crash":  func(c *testCluster) { c.start("d"); pass(time.Second); c.kill("b") },
-		"restart beside a crash":    func(c *testCluster) { c.kill("b"); c.leave("c"); pass(time.Minute); c.start("c") },
+		"crash":                    func(c *testCluster) { c.kill("b"); pass(time.Minute); c.start("b") },
+		"clean stop, empty disk":   func(c *testCluster) { c.leave("b"); c.wipe("b"); pass(time.Minute); c.start("b") },
+		"clean stop and new name":  func(c *testCluster) { c.leave("b"); c.start("d") },
+		"partition":                func(c *testCluster) { c.setCut("b", true) },
+		"new member is cut off":    func(c *testCluster) { c.setCut("d", true); c.start("d") },
+		"new member, then a crash": func(c *testCluster) { c.start("d"); pass(time.Second); c.kill("b") },
+		"restart beside a crash":   func(c *testCluster) { c.kill("b"); c.leave("c"); pass(time.Minute); c.start("c") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {

@@ -33,7 +33,7 @@ var relatedPaths = []string{"http_route", "url_full", "url_original", "http_url"
 // foreignPaths are the beginnings of the names that the conventions give to files and to the addresses of other things.
 var foreignPaths = []string{"process_", "code_", "file_", "log_file_", "db_", "vcs_", "k8s_", "container_"}
 
-// rankOf returns the rank of a name that Part.NamedBy accepts, among the attributes of a record or the fields of a line.
+// rankOf returns the rank of a name that Part.NamedBy accepts, among a record's attributes or a line's fields.
 //
 // Skip indexes store whether a line has a request, and its status. So in a line the conventions choose only the path,
 // and a foreign one is taken if there is no other.

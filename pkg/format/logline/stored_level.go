@@ -44,8 +44,20 @@ func ReadStoredLevel(value []byte) StoredLevel {
 // NeedsLine reports whether the level depends on the line.
 func (s StoredLevel) NeedsLine() bool { return s.Named == NoLevel || s.Named != s.Other }
 
+// InJSON returns what the value says if the line is known to be JSON. The numbers up to 30 are then pino's, as they are
+// in a field. That spares searches nearly all lines of pino, and hides no error of Python.
+func (s StoredLevel) InJSON() StoredLevel {
+	if s.Named <= Info {
+		s.Other = s.Named
+	}
+	return s
+}
+
 // Of returns the level of an entry with this stored level. It is never NoLevel.
 func (s StoredLevel) Of(line []byte) Level {
+	if s.NeedsLine() && FormatOf(line) == JSON {
+		s = s.InJSON()
+	}
 	if !s.NeedsLine() {
 		return s.Named
 	}

@@ -1,8 +1,10 @@
 package skipindex
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"logstore/pkg/format/skipindex/column"
 )
@@ -11,33 +13,47 @@ import (
 // a pair covers the whole text, so it cannot find them. This file rules out the blocks without such an element, above
 // all those in which the attribute is no array.
 
-// MayBeArray reports whether a value of metadata begins as an array does.
-func MayBeArray(value string) bool { return strings.HasPrefix(value, "[") }
+// IsArray reports whether searches look into a value of an attribute. A text such as [main] is no array. Neither is
+// JSON that escapes a letter or a digit: OTLP never stores that, and filters could not find its elements.
+func IsArray(value string) bool {
+	if !strings.HasPrefix(value, "[") {
+		return false
+	}
+	text := unsafe.Slice(unsafe.StringData(value), len(value))
+	return !EscapesVerbatim(text) && json.Valid(text)
+}
 
-// hasArray reports whether one of the values of a name may be an array.
+// hasArray reports whether one of the values of a name is an array.
 func hasArray(values *column.Builder) bool {
 	for number := 1; number <= values.Values(); number++ {
-		if MayBeArray(values.Value(number)) {
+		if IsArray(values.Value(number)) {
 			return true
 		}
 	}
 	return false
 }
 
-// noArrays stands in an attributeProfile in place of the probes of pairs, of which the text of values has none. It says
-// that no attribute without a column is an array.
-const noArrays = 1
+// What an attributeProfile says about arrays. It stands in place of the probes of pairs, of which the text of values
+// has none. Earlier releases wrote absent there.
+const (
+	// noArrays says that no attribute without a column is an array.
+	noArrays = 1
+	// markedArrays says that the filter has the arrayKey of each name with an array.
+	markedArrays = 2
+)
 
-// arrayKey is in a filter with marksArrays if metadata of the name may be an array.
-func arrayKey(name string) uint64 { return pairKey(name, "[") }
+func (a attributeProfile) arrays() byte { return a.profile.probes(kindPair) }
 
-// addArrayKeys adds the arrayKey of each name that needs it. It is for filters without the keys of attributes.
-func (bd *builder) addArrayKeys() {
-	for _, v := range bd.names.names {
-		if hasArray(&v.column) {
-			bd.keys.keys[kindPair] = append(bd.keys.keys[kindPair], arrayKey(v.name))
-		}
+// arrayKey marks a name with an array. It is in the zone of the name's own key.
+func arrayKey(name string) uint64 { return pairKey(name, "") ^ attributeSalt }
+
+// MayHaveArray reports whether metadata of a name, which the block has, may be an array. It needs the part Columns.
+func (b *Block) MayHaveArray(name string) bool {
+	if b.HasColumns(func(other string) bool { return other == name }) {
+		return true
 	}
+	attributes, filtered := b.attributeProfile()
+	return !filtered || attributes.arrays() != noArrays
 }
 
 // arrayTest accepts the arrays of one name.
@@ -48,11 +64,13 @@ type arrayTest struct {
 	marker  term
 }
 
-// Arrays returns the probes for an attribute of one of some names whose value is an array with one of some texts. accept
-// is a further test of such a value, and must not retain its argument. The probes use the zones of the texts if these
-// are read anyway.
+// Arrays returns the probes for an attribute of one of some names whose value is an array with one of some texts.
+// accept is a further test of such a value, and must not retain its argument. The probes use the zones of the texts if
+// these are read anyway.
 func Arrays(names []string, texts Predicate, accept func(value string) bool) (probes Predicate) {
-	common := Attributes(texts, func(value string) bool { return MayBeArray(value) && accept(value) })
+	common := Attributes(texts, func(value string) bool {
+		return strings.HasPrefix(value, "[") && accept(value) && IsArray(value) // The cheaper tests come first.
+	})
 	for _, name := range names {
 		test := *common.metadata
 		test.array = &arrayTest{
@@ -93,9 +111,11 @@ func (m *metadataTest) arrayMayBeIn(f *filter, b *Block) bool {
 	}
 
 	attributes, filtered := b.attributeProfile()
-	if !filtered {
+	switch {
+	case !filtered:
 		return true
+	case attributes.arrays() == noArrays, attributes.arrays() == markedArrays && !f.hasTerm(m.array.marker):
+		return false
 	}
-	hasText := func(text Probe) bool { return attributes.mayHave(f, &text) }
-	return attributes.profile.probes(kindPair) != noArrays && slices.ContainsFunc(m.texts, hasText)
+	return slices.ContainsFunc(m.texts, func(text Probe) bool { return attributes.mayHave(f, &text) })
 }

@@ -18,7 +18,7 @@ func inArray(name, element string) []Predicate {
 
 func TestArrays(t *testing.T) {
 	for _, distinct := range []int{3, 1000} { // with and without a column
-		for form, isArray := range map[string]bool{`["web","u%d"]`: true, "u%d": false} {
+		for form, isArray := range map[string]bool{`["web","u%d"]`: true, "u%d": false, "[u%d]": false} {
 			s := traced(rand.New(rand.NewPCG(1, 2)), 1000)
 			for i := range s.meta {
 				s.meta[i] = append(s.meta[i], model.Pair{Name: "user", Value: fmt.Sprintf(form, i%distinct)})
@@ -36,8 +36,10 @@ func TestArrays(t *testing.T) {
 					require.Equal(t, isArray, b.MayContain(inArray("user", fmt.Sprint("u", i))), form)
 				}
 				require.False(t, b.MayContain(inArray("absent", "web")))
+				require.False(t, b.MayContain(inArray("trace_id", s.meta[0][3].Value)))
 			}
 			require.False(t, stored.MayContain(inArray("user", "zanzibar")))
+			require.Equal(t, isArray || distinct == 3, stored.MayHaveArray("user"))
 		}
 	}
 }

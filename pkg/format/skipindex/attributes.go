@@ -72,7 +72,7 @@ type attributeKeys struct {
 // collect gathers the keys and plans their probes. It reports false if all attributes have columns.
 func (a *attributeKeys) collect(names *nameTable, opts Options) bool {
 	a.text = a.text[:0]
-	arrays := false
+	arrays := noArrays
 	for _, v := range names.names {
 		if v.stored() || !IsAttribute(v.name) {
 			continue
@@ -80,7 +80,9 @@ func (a *attributeKeys) collect(names *nameTable, opts Options) bool {
 		if len(a.text) == 0 {
 			a.name = v.name
 		}
-		arrays = arrays || hasArray(&v.column)
+		if hasArray(&v.column) {
+			arrays = markedArrays
+		}
 		for number := 1; number <= v.column.Values(); number++ {
 			a.text = append(append(a.text, v.column.Value(number)...), '\n')
 		}
@@ -99,9 +101,7 @@ func (a *attributeKeys) collect(names *nameTable, opts Options) bool {
 	// Values are searched as they are stored, so escapes do not matter.
 	base := newProfile(t.longestID, t.longestNumber, foldsBeyondASCII(a.text)) | flagVerbatim
 	a.attributeProfile = attributeProfile{profile: a.plan.profile(base)}
-	if !arrays {
-		a.profile = (a.profile &^ profile(0).withProbes(kindPair, absent)).withProbes(kindPair, noArrays)
-	}
+	a.profile = (a.profile &^ profile(0).withProbes(kindPair, absent)).withProbes(kindPair, arrays)
 	for id := range bytes.SplitSeq(t.ids, []byte{' '}) {
 		if !isHex(id) {
 			a.longestOtherID = max(a.longestOtherID, byte(min(len(id), maxLength)))

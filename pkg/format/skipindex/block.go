@@ -190,6 +190,9 @@ func (bd *builder) addPairKeys() {
 			bd.ids.addPair(bd.value, key)
 		}
 		*keys = append(*keys, pairKey(v.name, ""))
+		if hasArray(&v.column) {
+			*keys = append(*keys, arrayKey(v.name))
+		}
 	}
 }
 

@@ -9,7 +9,7 @@ type filter struct {
 	profile profile
 	// ofChunk is set for the filter of a chunk, which has other keys (chunkKey).
 	ofChunk bool
-	// marksArrays is set in the filter of a Group, which has the keys of arrayKey.
+	// marksArrays is set in the filter of a Group, which has no profile of attributes to say markedArrays.
 	marksArrays bool
 	// chunk is the filter of a block's chunk, nil if there is none.
 	chunk *filter

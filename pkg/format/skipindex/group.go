@@ -56,7 +56,6 @@ func (g *GroupBuilder) Add(in Input, columnBytes, fieldBytes int) {
 	b := g.builder.withoutFilter(in, columnBytes, g.group.columns)
 	if in.Metadata != nil {
 		g.builder.addPairKeys()
-		g.builder.addArrayKeys()
 	}
 	g.group.columns = b.columns
 	g.group.members = append(g.group.members, groupMember{

@@ -219,7 +219,8 @@ func (p *Planner) findColumns(stream labels.Labels, s *Step) Reason {
 	if !p.usesColumns(s) {
 		return ColumnMissing
 	}
-	if b := s.Described; b.MetaBytes > 0 && !b.HasColumns(p.needs.Columns.wantsMetadata) {
+	wanted := func(name string) bool { return p.needs.Columns.wantsMetadata(s.Described, name) }
+	if b := s.Described; b.MetaBytes > 0 && !b.HasColumns(wanted) {
 		return MetadataWithoutColumn
 	}
 	var why Reason

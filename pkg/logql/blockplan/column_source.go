@@ -25,7 +25,7 @@ type ColumnSource struct {
 	*pipeline.Columnar
 	cache         *columns.Cache
 	pins          *mapped.Pins
-	wantsMetadata func(name string) bool
+	wantsMetadata func(b *skipindex.Block, name string) bool
 	// sources are what extracts the columns, each once.
 	sources []columns.ID
 	// request identifies the user's request, and tenant is the hash of the tenant, unless there are several.
@@ -63,7 +63,7 @@ func NewColumnSource(
 		Columnar:      columnar,
 		cache:         cache,
 		pins:          pins,
-		wantsMetadata: pipe.WantsMetadata,
+		wantsMetadata: pipe.WantsMetadataIn,
 		request:       logql.FetchStatsOf(ctx).Request(),
 		builds:        builds,
 	}
@@ -187,7 +187,7 @@ func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, s
 				return false
 			}
 		}
-		metadata, ok := s.Described.Columns(nil, c.wantsMetadata)
+		metadata, ok := s.Described.Columns(nil, func(name string) bool { return c.wantsMetadata(s.Described, name) })
 		return s.Described.MetaBytes == 0 || (ok && c.Folds(k, metadata))
 	}
 	for k := range s.Columns {

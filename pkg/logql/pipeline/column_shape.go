@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/logql/templatefunc"
@@ -187,7 +188,7 @@ func (c *Columnar) Folds(i int, metadata []column.Column) bool {
 	if spec.answer != nil {
 		t := spec.answer.foldedTerm()
 		return t != nil && !slices.ContainsFunc(metadata, func(m column.Column) bool {
-			return mayHold(m.Name, &t.Name)
+			return mayHold(nil, m.Name, &t.Name)
 		})
 	}
 	return spec.folded && !slices.ContainsFunc(metadata, func(m column.Column) bool { return m.Name == spec.field })
@@ -209,9 +210,12 @@ func (p *Pipeline) MetadataOnly() bool { return p.shape == metadataShape }
 
 // WantsMetadata reports whether the metadata of a name can matter to the result of a pipeline that is MetadataOnly or
 // has a Columnar. A label that is dropped under a condition is read by another stage, or does not matter.
-func (p *Pipeline) WantsMetadata(name string) bool {
+func (p *Pipeline) WantsMetadata(name string) bool { return p.WantsMetadataIn(nil, name) }
+
+// WantsMetadataIn is WantsMetadata for one block, whose skip index may show that a name has no array to search.
+func (p *Pipeline) WantsMetadataIn(b *skipindex.Block, name string) bool {
 	return !p.grouped || p.hints.required.all || slices.Contains(p.hints.roots, rootOf(name)) ||
-		(len(p.searchedNames) > 0 && p.searchReadsMetadata(name))
+		(len(p.searchedNames) > 0 && p.searchReadsMetadata(b, name))
 }
 
 // LabelOf returns the label that a field or metadata of a name becomes in a stream.

@@ -51,7 +51,7 @@ func (l *Levels) StagesForSource(stages []syntax.Stage) []syntax.Stage {
 func (p *Pipeline) MetadataColumns(columns []column.Column, b *skipindex.Block) (_ []column.Column, ok bool) {
 	columns = columns[:0]
 	if b.MetaBytes > 0 {
-		return b.Columns(columns, p.WantsMetadata)
+		return b.Columns(columns, func(name string) bool { return p.WantsMetadataIn(b, name) })
 	}
 	if p.detects && !p.levelsFromLines {
 		columns, _ = b.Columns(columns, isLineLevels)

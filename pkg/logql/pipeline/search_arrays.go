@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -14,9 +13,12 @@ import (
 // OTLP stores an array attribute as JSON text. A search reads that text as it reads an array in a line: `tags:gift`
 // finds an element of the attribute tags, and `items.sku:TEA-1` a field of an element of the attribute items.
 
-// mayHold reports whether metadata may have values of a searched name.
-func mayHold(metadata string, name *searchexpr.Name) bool {
-	return metadata == name.Label || metadata == name.Key || isParent(metadata, name.Key)
+// mayHold reports whether metadata may have values of a searched name in a block. nil stands for any block.
+func mayHold(b *skipindex.Block, metadata string, name *searchexpr.Name) bool {
+	if metadata == name.Label || metadata == name.Key {
+		return true
+	}
+	return isParent(metadata, name.Key) && (b == nil || b.MayHaveArray(metadata))
 }
 
 // isParent reports whether a key continues a name, as items_sku continues items.
@@ -24,17 +26,10 @@ func isParent(name, key string) bool {
 	return len(name) < len(key) && key[len(name)] == '_' && strings.HasPrefix(key, name)
 }
 
-// isArray reports whether searches look into a pair of metadata. A text such as [main] is no array. Neither is JSON that
-// escapes a letter or a digit: OTLP never stores that, and Bloom filters could not find its elements.
-func isArray(p model.Pair) bool {
-	return skipindex.MayBeArray(p.Value) && skipindex.IsAttribute(p.Name) &&
-		!skipindex.EscapesVerbatim(raw(p.Value)) && json.Valid(raw(p.Value))
-}
-
 // elements calls yield with the values that an array in metadata has under a key. The key is the name of the pair, or
 // continues it.
 func (e *entryReader) elements(p model.Pair, key string, yield func(fieldValue) bool) {
-	if !isArray(p) {
+	if !skipindex.IsArray(p.Value) || !skipindex.IsAttribute(p.Name) {
 		return
 	}
 	e.scratch = e.scratch[:0]

@@ -77,7 +77,7 @@ func (c *Columnar) Refutes(cpu *cpupool.Slot, stream labels.Labels, b *skipindex
 		return n.verdict == no // Bloom filters have said all that is known about words.
 	}
 
-	metadata, complete := b.Columns(nil, c.from.searchReadsMetadata)
+	metadata, complete := b.Columns(nil, func(name string) bool { return c.from.searchReadsMetadata(b, name) })
 	if !complete && b.MetaBytes > 0 && n.rest.mayReadMetadata(b) {
 		return false
 	}

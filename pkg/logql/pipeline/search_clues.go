@@ -81,7 +81,7 @@ func (t *term) findClue() *clue {
 	if !own {
 		c.probes = append(c.probes, skipindex.Metadata(holdsPart, nil))
 	}
-	return c.withFilter(func(name string) bool { return mayHold(name, &t.Name) || holdsPart(name) })
+	return c.withFilter(func(name string) bool { return mayHold(nil, name, &t.Name) || holdsPart(name) })
 }
 
 // lineProbes returns the alternative probes for a line with all runs. unbounded has the same runs, without a claim

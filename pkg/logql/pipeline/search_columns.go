@@ -6,6 +6,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -151,12 +152,12 @@ func (c *Columnar) addExtract(st *syntax.Extract) {
 
 // searchReadsMetadata reports whether a search or an extraction looks up the metadata of a name. Words are not looked
 // up: see Columnar.Admits.
-func (p *Pipeline) searchReadsMetadata(metadata string) bool {
+func (p *Pipeline) searchReadsMetadata(b *skipindex.Block, metadata string) bool {
 	return slices.ContainsFunc(p.searchedNames, func(name searchexpr.Name) bool {
 		part := logline.PartNamed(name.Key)
 		level := name.Kind == searchexpr.Level || name.Kind == searchexpr.Severity
 		hasLevels := metadata == logline.DetectedLevel || isLineLevels(metadata)
-		return mayHold(metadata, &name) || level && hasLevels ||
+		return mayHold(b, metadata, &name) || level && hasLevels ||
 			(level || part != logline.NoPart) && describesRequest(metadata, part)
 	})
 }

@@ -229,7 +229,7 @@ func (e *entryReader) hasLevel(t *term) truth {
 		return yes
 	}
 
-	stored := logline.ReadStoredLevel(raw(name))
+	stored := e.storedLevel(name)
 	if e.columns == nil || !stored.NeedsLine() {
 		return e.passesAs(t, stored.Of(e.line))
 	}
@@ -239,6 +239,15 @@ func (e *entryReader) hasLevel(t *term) truth {
 		return maybe
 	}
 	return verdict
+}
+
+// storedLevel reads the entry's detected_level, with what the columns know of its line.
+func (e *entryReader) storedLevel(name string) logline.StoredLevel {
+	stored := logline.ReadStoredLevel(raw(name))
+	if stored.NeedsLine() && e.columns != nil && e.outline().is(logline.JSON) {
+		return stored.InJSON()
+	}
+	return stored
 }
 
 // passesAs is hasLevel for an entry that is written with a level.
@@ -300,7 +309,7 @@ func (e *entryReader) firstValue(name *searchexpr.Name, part logline.Part) (valu
 	}
 
 	written, known := e.writtenLevel()
-	stored := logline.ReadStoredLevel(raw(written))
+	stored := e.storedLevel(written)
 	if !known || (e.columns != nil && stored.NeedsLine()) {
 		return "", false
 	}

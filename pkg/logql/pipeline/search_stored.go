@@ -51,7 +51,8 @@ func (c *Columnar) Stored(i int, b *skipindex.Block) (column []byte, ok bool) {
 		return nil, o.column != nil && !o.requests
 	case outlineOfLine:
 		o := outlineOf(b)
-		if !c.readsStatus && (o.column == nil || !o.others && !o.text) && c.hasOwnValues(b) {
+		tellsLevels := c.readsLevel && o.json // See logline.StoredLevel.InJSON.
+		if !c.readsStatus && !tellsLevels && (o.column == nil || !o.others && !o.text) && c.hasOwnValues(b) {
 			return nil, true // The few lines without a field of their own are read.
 		}
 		return o.column, o.column != nil
@@ -189,6 +190,6 @@ func (c *Columnar) RulesOut(stream labels.Labels, b *skipindex.Block) bool {
 		column, ok := storedAnswer(b, question{valueOfKey, t.Key})
 		_, exempt, _ := mainParser(b)
 		return ok && column == nil && exempt == nil &&
-			!b.MayHaveMetadata(func(name string) bool { return mayHold(name, &t.Name) }, nil)
+			!b.MayHaveMetadata(func(name string) bool { return mayHold(b, name, &t.Name) }, nil)
 	})
 }
