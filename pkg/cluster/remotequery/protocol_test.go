@@ -12,7 +12,7 @@ func TestOperations(t *testing.T) {
 		"select":         {"select", "select"},
 		"select-blocks":  {"select", "select"},
 		"select-matches": {"select", "select"},
-		"select-replica": {"other", "other"},
+		"select-replica": {"select", "select"},
 		"open":           {"open", "open"},
 		"open-blocks":    {"other", "other"},
 		"label-names":    {"label-names", "other"},
