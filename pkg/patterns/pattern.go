@@ -83,7 +83,8 @@ func Merge(patterns []Pattern) []Pattern {
 func sortByLines(patterns []Pattern) {
 	slices.SortFunc(patterns, func(a, b Pattern) int {
 		return cmp.Or(cmp.Compare(b.Lines(), a.Lines()), strings.Compare(a.Text, b.Text),
-			strings.Compare(a.Level, b.Level), strings.Compare(a.Message, b.Message), strings.Compare(a.Filter, b.Filter))
+			strings.Compare(a.Level, b.Level), strings.Compare(a.Message, b.Message),
+			strings.Compare(a.Filter, b.Filter))
 	})
 }
 

@@ -75,7 +75,7 @@ func (t *table) addExample(p *pattern, e *entry, message string) {
 	}
 	x := example{hash: hash, lines: 1, last: index, message: strings.Clone(message)}
 	if wrong && t.examples < 2*maxAllExamples {
-		cause := e.failure.Message.Text
+		cause := strings.TrimSpace(e.failure.Detail.Text + "\n" + e.failure.Message.Text)
 		x.text = truncate.Prefix(cause, maxText) + "\n" + truncate.Prefix(e.Line, maxErrorText)
 	}
 	p.examples = append(p.examples, x)

@@ -22,10 +22,11 @@ const (
 	maxWordings = 8
 )
 
-// These index the parts of a failure: the exception's message or the error, and the root cause.
+// These index the parts of a failure: the exception's message or the error, the root cause, and a further error.
 const (
 	messagePart = iota
 	rootPart
+	detailPart
 	failureParts
 )
 
@@ -36,7 +37,9 @@ type failureKey struct {
 	templates  [failureParts]*miner.Template
 	// fields have the parts. A field without a name is the line.
 	fields [failureParts]fieldKey
-	// wording is set in the patterns that splitByWording makes.
+	// varied marks the parts that may have any text. They have no template.
+	varied [failureParts]bool
+	// wording is set in the patterns that splitByWording and uniteVaried make.
 	wording     wording
 	link        string
 	isException bool
@@ -60,11 +63,14 @@ func (e *entry) fieldOf(f meaning.Field) (fieldKey, bool) {
 }
 
 func (e *entry) excerpts() [failureParts]meaning.Excerpt {
-	return [...]meaning.Excerpt{e.failure.Message, e.failure.Root}
+	return [...]meaning.Excerpt{e.failure.Message, e.failure.Root, e.failure.Detail}
 }
 
-func (e *entry) wording() wording {
-	return wording{meaning.WithoutVariables(e.failure.Message.Text), meaning.WithoutVariables(e.failure.Root.Text)}
+func (e *entry) wording() (w wording) {
+	for i, x := range e.excerpts() {
+		w[i] = meaning.WithoutVariables(x.Text)
+	}
+	return w
 }
 
 // failureOf mines the error of a line.
@@ -72,11 +78,10 @@ func (s *patternSet) failureOf(e *entry, create bool) failureKey {
 	if _, ok := e.fieldOf(e.failure.Message.From); !ok || e.failure.Message.Text == "" {
 		return failureKey{}
 	}
-	create = create && hasRoom(s.causeCount, maxCauses, e.level)
 	class := truncate.Prefix(e.failure.Class, maxText)
 	m, ok := s.causes[class]
 	if !ok {
-		if !create {
+		if !create || !hasRoom(len(s.causes), maxCauses, e.level) {
 			return failureKey{}
 		}
 		m = classMiner{miner.New(s.messages.Config), strings.Clone(class)}
@@ -87,15 +92,22 @@ func (s *patternSet) failureOf(e *entry, create bool) failureKey {
 	if field, ok := e.fieldOf(e.failure.ClassField); ok && class == e.failure.Class {
 		key.classField = field
 	}
+	// Each type has some room of its own, so that the names in the messages of another type cannot crowd it out.
+	create = create && (m.Len() < maxWordings || hasRoom(s.causeCount, maxCauses, e.level))
 	s.causeCount -= m.Len()
 	for i, x := range e.excerpts() {
-		if field, ok := e.fieldOf(x.From); ok {
+		if field, ok := e.fieldOf(x.From); ok && x.Text != "" {
 			key.templates[i], key.fields[i] = m.Add(x.Text, create).Template, field
 		}
 	}
 	s.causeCount += m.Len()
+	if key.fields[detailPart].name != "" && key.templates[detailPart] == nil {
+		key = key.varying(detailPart)
+	}
 
 	switch {
+	case key.templates[messagePart] == nil && key.isException:
+		return key.varying(messagePart, rootPart)
 	case key.templates[messagePart] == nil:
 		return failureKey{}
 	case key.templates[rootPart] != nil:
@@ -104,7 +116,9 @@ func (s *patternSet) failureOf(e *entry, create bool) failureKey {
 	return key
 }
 
-func (k *failureKey) hasFailure() bool { return k.templates[messagePart] != nil }
+func (k *failureKey) hasFailure() bool {
+	return k.templates[messagePart] != nil || k.varied[messagePart]
+}
 
 // noteFailure records how a line of the pattern words its error.
 func (p *pattern) noteFailure(e *entry, index int32) {
@@ -124,7 +138,9 @@ func (p *pattern) addWording(w wording, lines ...int32) {
 	if i < 0 {
 		i = len(p.wordings)
 		p.wordings = append(p.wordings, &pattern{})
-		p.wordings[i].wording = wording{strings.Clone(w[messagePart]), strings.Clone(w[rootPart])}
+		for part, text := range w {
+			p.wordings[i].wording[part] = strings.Clone(text)
+		}
 	}
 	p.wordings[i].lines = append(p.wordings[i].lines, lines...)
 }
@@ -165,6 +181,9 @@ func (t *table) splitByWording(p *pattern) []*pattern {
 
 // text returns a part of the failure as people read it, or "".
 func (k *failureKey) text(part int) string {
+	if part == messagePart && k.varied[part] {
+		return cmp.Or(k.wording[part], k.anyMessage())
+	}
 	if k.templates[part] == nil {
 		return ""
 	}
@@ -180,6 +199,9 @@ func (k *failureKey) describe() (out []string) {
 	out = append(out, cmp.Or(k.fields[messagePart].name, "exception")+"="+message)
 	if root := k.text(rootPart); root != "" {
 		out = append(out, "cause="+root)
+	}
+	if detail := k.text(detailPart); detail != "" {
+		out = append(out, k.fields[detailPart].name+"="+detail)
 	}
 	return out
 }
@@ -198,6 +220,9 @@ func (p *pattern) title() string {
 	if root := p.text(rootPart); root != "" {
 		title.Root = p.link + " " + root
 	}
+	if detail := p.text(detailPart); detail != "" {
+		title.Error = strings.TrimPrefix(title.Error+": "+detail, ": ")
+	}
 	return title.String()
 }
 
@@ -214,11 +239,17 @@ func (p *pattern) withFailure(query string) string {
 		filter(p.classField, "=", p.class)
 	}
 	for i, template := range p.templates {
-		if template == nil {
+		var text string
+		switch {
+		case template != nil:
+			text = cmp.Or(p.wording[i], template.String())
+		case i == messagePart:
+			text = p.anyMessage()
+		default:
 			continue
 		}
 		inField := p.fields[i].name != ""
-		expr := p.fits[i].Expression(cmp.Or(p.wording[i], template.String()), inField)
+		expr := p.fits[i].Expression(text, inField)
 		if inField {
 			filter(p.fields[i], "=~", expr)
 		} else {

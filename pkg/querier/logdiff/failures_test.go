@@ -33,6 +33,12 @@ var carriers = map[string]carrier{
 	"JSON": func(text string) (string, []string) {
 		return fmt.Sprintf(`{"msg":"failed","err":{"type":"Error","message":%q}}`, text), nil
 	},
+	"beside an exception": func(text string) (string, []string) {
+		return "failed", []string{"error", text, "exception_message", "gave up", "exception_type", "RetryError"}
+	},
+	"beside other errors": func(text string) (string, []string) {
+		return fmt.Sprintf(`{"msg":"failed","error_message":"sorry","error_info":"see the manual","err":%q}`, text), nil
+	},
 	"stack trace": func(text string) (string, []string) { return "failed\na.PayException: " + text + frames, nil },
 	"root cause": func(text string) (string, []string) {
 		stack := "a.PayException: no" + frames + "\nCaused by: a.BException: " + text + frames
@@ -99,4 +105,33 @@ func TestTwoNewErrorsOfOneMessageHaveTwoRows(t *testing.T) {
 	s.fail(half, carriers["attributes"], func() string { return "pool exhausted" })
 	s.fail(half, carriers["attributes"], func() string { return "the disk is full" })
 	s.requireRows("web new =failed", "web new =failed")
+}
+
+func TestMessagesThatAreNames(t *testing.T) {
+	for _, name := range []string{"attributes", "event", "JSON", "beside an exception"} {
+		// The names of 30 writers are more than a miner has room for.
+		for _, writers := range []int{1, 30} {
+			t.Run(fmt.Sprint(name, "/", writers), func(t *testing.T) {
+				namesFrom := func(from int64) *scene {
+					s := newScene(t)
+					s.every("web", 5, 0, 2*half, served)
+					for range writers {
+						s.fail(from, carriers[name], func() string {
+							return strings.Map(func(rune) rune { return 'g' + s.rnd.Int32N(20) }, "name")
+						})
+					}
+					return s
+				}
+				calm := namesFrom(0)
+				calm.requireRows()
+				otherType := func(text string) (string, []string) { return "broke\na.Exception: " + text + frames, nil }
+				calm.fail(half, otherType, func() string { return "pool exhausted" })
+				rows := calm.rows()
+				require.Len(t, rows, 1)
+				require.Contains(t, rows[0].Title, "pool exhausted")
+
+				require.EqualValues(t, writers*half/30, namesFrom(half).rows()[0].Lines)
+			})
+		}
+	}
 }

@@ -59,6 +59,11 @@ func (t *table) parse(set labels.Labels, e *engine.LogEntry) entry {
 	})
 	slices.SortStableFunc(out.fields, func(a, b labels.Label) int { return strings.Compare(a.Name, b.Name) })
 	out.fields = slices.CompactFunc(out.fields, func(a, b labels.Label) bool { return a.Name == b.Name })
+	if detail := out.failure.Detail; detail.Text != "" {
+		if _, ok := out.fieldOf(out.failure.Message.From); !ok {
+			out.failure = meaning.Failure{Message: detail} // A query can select only this one.
+		}
+	}
 	return out
 }
 

@@ -132,8 +132,8 @@ func (s *patternSet) patternOf(e *entry, create bool) (*pattern, string) {
 	return p, match.Message
 }
 
-// resolve unites the patterns whose templates the miners have merged, and then replaces each by its parts.
-func (s *patternSet) resolve(split func(*pattern) []*pattern) {
+// resolve unites the patterns whose templates the miners have merged, and then regroups their errors.
+func (s *patternSet) resolve(t *table) {
 	old := s.patterns
 	s.patterns, s.byKey, s.byMessage = nil, map[patternKey]*pattern{}, map[*miner.Template][]*pattern{}
 	for _, p := range old {
@@ -144,27 +144,32 @@ func (s *patternSet) resolve(split func(*pattern) []*pattern) {
 			s.patterns = append(s.patterns, p)
 			continue
 		}
-		into.lines = append(into.lines, p.lines...)
-		for i, fit := range p.fits {
-			into.fits[i] |= fit
-		}
-		for _, w := range p.wordings {
-			into.addWording(w.wording, w.lines...)
-		}
-		into.examples, into.common = append(into.examples, p.examples...), into.common || p.common
-		for _, q := range p.quantities {
-			if same := into.quantity(q.anchor, q.unit); same != nil {
-				same.samples, same.spaced = append(same.samples, q.samples...), same.spaced || q.spaced
-				same.local = cmp.Or(same.local, q.local)
-			}
-		}
+		into.absorb(p)
 	}
-	old, s.patterns = s.patterns, nil
+	old, s.patterns = t.uniteVaried(s.patterns), nil
 	for _, p := range old {
 		slices.Sort(p.lines)
-		list := split(p)
+		list := t.splitByWording(p)
 		s.patterns = append(s.patterns, list...)
 		s.byMessage[p.message] = append(s.byMessage[p.message], list...)
+	}
+}
+
+// absorb adds the lines of another pattern.
+func (p *pattern) absorb(other *pattern) {
+	p.lines = append(p.lines, other.lines...)
+	for i, fit := range other.fits {
+		p.fits[i] |= fit
+	}
+	for _, w := range other.wordings {
+		p.addWording(w.wording, w.lines...)
+	}
+	p.examples, p.common = append(p.examples, other.examples...), p.common || other.common
+	for _, q := range other.quantities {
+		if same := p.quantity(q.anchor, q.unit); same != nil {
+			same.samples, same.spaced = append(same.samples, q.samples...), same.spaced || q.spaced
+			same.local = cmp.Or(same.local, q.local)
+		}
 	}
 }
 

@@ -212,7 +212,7 @@ func (t *table) note(s *service, key fieldKey, value string) {
 func (t *table) finish(present time.Time) {
 	t.present = present
 	for _, s := range t.order {
-		s.resolve(t.splitByWording)
+		s.resolve(t)
 	}
 	t.measure()
 }

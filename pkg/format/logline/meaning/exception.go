@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // Exception is an error with a type or a stack trace. The zero value is no exception.
@@ -23,7 +24,10 @@ type Exception struct {
 // nothing matches flags, counters and the ways to write "no error".
 var nothing = regexp.MustCompile(`^(?i:<?nil>?|null|none|undefined|true|false|ok|[\s\d.,\[\]{}-]*)$`)
 
-func saysSomething(f Field) bool { return !nothing.MatchString(f.Value) }
+func saysSomething(f Field) bool {
+	isSentence := len(f.Value) > len("undefined") && unicode.IsLetter(rune(f.Value[0])) // This is faster to see.
+	return isSentence || !nothing.MatchString(f.Value)
+}
 
 // findFailure sets the exception and the error.
 func (e *Entry) findFailure() {

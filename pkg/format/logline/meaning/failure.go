@@ -31,6 +31,8 @@ type Failure struct {
 	Message Excerpt
 	Root    Excerpt
 	Link    string
+	// Detail is a further error that the entry has. Either of the two may be the one that is always the same.
+	Detail Excerpt
 	// IsException is set if Message is of an exception.
 	IsException bool
 }
@@ -59,8 +61,11 @@ func excerptOf(text string, from Field) Excerpt {
 	if text != from.Value || strings.TrimSpace(text) != text {
 		x.Fit |= partial
 	}
-	words := strings.SplitN(strings.TrimSuffix(x.Text, gap), " ", maxWords+1)
-	kept := truncate.Prefix(strings.Join(words[:min(len(words), maxWords)], " "), maxCompared)
+	kept := strings.TrimSuffix(x.Text, gap)
+	if strings.Count(kept, " ") >= maxWords {
+		kept = strings.Join(strings.SplitN(kept, " ", maxWords+1)[:maxWords], " ")
+	}
+	kept = truncate.Prefix(kept, maxCompared)
 	if !strings.Contains(from.Value, kept) {
 		x.Fit |= respaced
 	}
@@ -94,12 +99,27 @@ func (e *Entry) Failure() Failure {
 	default:
 		return Failure{}
 	}
+	detail := e.errorBeside(f.Message.From)
+	f.Detail = excerptOf(withoutFrames(detail.Value), detail)
 	return f
+}
+
+// errorBeside returns an error that adds to the exception and to a field. A bare name such as err comes first.
+func (e *Entry) errorBeside(first Field) Field {
+	adds := func(f Field) bool {
+		if f.Name == first.Name || f.Name == e.Exception.Stack.Name || !saysSomething(f) {
+			return false
+		}
+		said := strings.Join(append(e.Exception.Lines(), OneLine(first.Value)), "\n")
+		return !strings.Contains(said, OneLine(withoutFrames(f.Value)))
+	}
+	isBare := func(f Field) bool { return f.Name == f.owner && adds(f) }
+	return cmp.Or(e.best(roleErrorText, isBare), e.best(roleErrorText, adds))
 }
 
 // withoutFrames returns the first line of an error that is followed by frames, and any other error whole.
 func withoutFrames(text string) string {
-	if parseStack(text).hasFrames {
+	if strings.Contains(text, "\n") && parseStack(text).hasFrames {
 		return firstLine(text)
 	}
 	return text
@@ -110,29 +130,44 @@ var (
 	codeName  = regexp.MustCompile(`(?i)^\W*(status|code|errno|error|http|sqlstate|signal|returned|answered)\W*$`)
 	errorCode = regexp.MustCompile(
 		`^\W*((ORA|ERR|E|TS|HTTP)[-_]?|(status|code|errno)=)\d{1,5}\W*$|^[A-Z]+[-_]?\d{1,5}:$`)
+	// possibleCode matches a code such as PG-1062, but also an ID such as SKU-1062.
+	possibleCode = regexp.MustCompile(`^\W*[A-Z]+[-_]?\d{1,5}\W*$`)
 	// classWord matches the class of an exception, which may have digits.
 	classWord = regexp.MustCompile(`^[A-Za-z][\w.$]*(Error|Exception|\.[A-Z][A-Za-z]+):?$`)
 )
 
 // WithoutVariables replaces the paths, the addresses and the words with digits in an error by wildcards, because IDs
 // and durations do not make it another error. Codes stay.
-func WithoutVariables(text string) string {
+func WithoutVariables(text string) string { return replaceVariables(text, false) }
+
+// WithoutCertainVariables is WithoutVariables, but keeps each word that may be a code. It suits a caller that unites
+// the errors if they turn out to be many.
+func WithoutCertainVariables(text string) string { return replaceVariables(text, true) }
+
+func replaceVariables(text string, keepDoubtful bool) string {
 	const longestCode = 8
 	words := strings.Fields(text)
 	for i, w := range words {
 		if len(text) <= longestCode || !strings.ContainsAny(w, "/@0123456789") || strings.EqualFold(w, "i/o") {
 			continue
 		}
-		isCode := errorCode.MatchString(w) || i > 0 && len(w) <= longestCode && codeName.MatchString(words[i-1])
-		if !isCode && !classWord.MatchString(w) {
+		isNamedCode := i > 0 && (keepDoubtful || len(w) <= longestCode) && codeName.MatchString(words[i-1])
+		isNumber := w[0] >= '0' && w[0] <= '9' // Most variables are, and need none of the slow expressions.
+		isCodeOrClass := !isNumber &&
+			(errorCode.MatchString(w) || classWord.MatchString(w) || keepDoubtful && possibleCode.MatchString(w))
+		switch {
+		case isNamedCode || isCodeOrClass:
+		case strings.ContainsFunc(w, func(r rune) bool { return r < '!' || r > '~' }):
 			words[i] = variable.ReplaceAllLiteralString(w, wildcard)
+		default:
+			words[i] = wildcard
 		}
 	}
 	return strings.Join(words, " ")
 }
 
 // variable matches a variable within a word. In a script without spaces, the word is a whole phrase.
-var variable = regexp.MustCompile(`[!-~]*[/@\d][!-~]*`)
+var variable = regexp.MustCompile(`[[:graph:]]*[/@\d][[:graph:]]*`)
 
 // Expression returns a regular expression for the excerpts that match a pattern. It is for a label filter on their
 // field, or for a line filter if they have none.
@@ -224,5 +259,5 @@ func (e *Entry) SameError() string {
 	if !e.HasBody() {
 		class = e.SameEvent()
 	}
-	return strings.Join(nonEmpty(class, e.stage(f.Message), e.stage(f.Root)), " ")
+	return strings.Join(nonEmpty(class, e.stage(f.Message), e.stage(f.Root), e.stage(f.Detail)), " ")
 }

@@ -34,7 +34,11 @@ func WithoutEscapes(text string) string {
 
 // OneLine returns the beginning of a text without colours, and with single blanks for its white space.
 func OneLine(text string) string {
-	return strings.Join(strings.Fields(cut(WithoutEscapes(text), maxOneLine)), " ")
+	text = cut(WithoutEscapes(text), maxOneLine)
+	if !strings.Contains(text, "  ") && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return strings.TrimSpace(text)
+	}
+	return strings.Join(strings.Fields(text), " ")
 }
 
 func firstLine(text string) string {

@@ -58,7 +58,7 @@ func (e *Entry) Trace() Field {
 		for i := strings.Index(rest, form.hint); i >= 0; i = strings.Index(rest, form.hint) {
 			m := form.expr.FindStringSubmatch(rest[i:])
 			// Without a digit it is a word of a sentence about trace IDs.
-			if m != nil && idIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789") {
+			if len(m) > 1 && idIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789") {
 				return Field{Name: "trace_id", Value: m[1]}
 			}
 			rest = rest[i+len(form.hint):]
