@@ -185,3 +185,13 @@ func TestResultThatLacksAnythingIsNotComplete(t *testing.T) {
 	require.Equal(t, statusCut, status("note", quote(long, 100)))
 	require.Equal(t, statusCut, status(valuesText([]string{"ann", "bob"}, 5), "row"))
 }
+
+func TestCodesOfAnyVendorAreKindsOfErrors(t *testing.T) {
+	for _, format := range []string{"PG-106%d failed", "failed with code 0x8007000%d"} {
+		s := newStore(t)
+		for i := range 30 {
+			s.add(service("web"), float64(i), "error", "request failed", "err", fmt.Sprintf(format, i/20))
+		}
+		require.Contains(t, s.text("patterns", nil), "of 2 different kinds")
+	}
+}

@@ -89,7 +89,7 @@ func (c *call) variantsOf(
 				at := messages.Locate(e.Line)
 				text = e.Line[at.From:at.To]
 			}
-			set.add(meaning.WithoutVariables(truncate.Prefix(text, maxVariantText)), variant{text, l.Weight, e})
+			set.add(meaning.WithoutCertainVariables(truncate.Prefix(text, maxVariantText)), variant{text, l.Weight, e})
 		}
 		return nil
 	})
