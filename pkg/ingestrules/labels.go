@@ -68,10 +68,14 @@ func scramble(name string) string {
 	if i := strings.LastIndexAny(name, "._"); i > 0 && (name[i+1:] == "name" || name[i+1:] == "id") {
 		end = i
 	}
+	return scrambleLetters(name[:end]) + name[end:]
+}
+
+func scrambleLetters(name string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) {
 			return 'q'
 		}
 		return r
-	}, name[:end]) + name[end:]
+	}, name)
 }

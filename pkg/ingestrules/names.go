@@ -2,6 +2,7 @@ package ingestrules
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"logstore/internal/jsonscan"
@@ -22,23 +23,30 @@ func (x *expression) findNamed(spans []span, value []byte, stored string, sent [
 	doc := newDocument(value)
 	storedIsDerived := false
 	for _, path := range sent {
-		spans = x.findUnderPath(spans, value, path, buf)
+		spans = x.findUnderPath(spans, value, path, stored, maxEnclosingMaps, buf)
 		storedIsDerived = storedIsDerived || string(buf.cleanName) == stored
 		spans = x.findInJSON(spans, &doc, path, buf)
 	}
 	if !storedIsDerived {
-		spans = x.findUnderPath(spans, value, stored, buf)
+		spans = x.findUnderPath(spans, value, stored, stored, maxEnclosingMaps, buf)
 		spans = x.findInJSON(spans, &doc, stored, buf)
 	}
 	return spans
 }
 
 // findUnderPath searches a value under each name that a path of keys gives it. For the key b-c in the map a, these are
-// a.b-c, a_b_c, b-c and a. It leaves the second in buf.cleanName.
-func (x *expression) findUnderPath(spans []span, value []byte, path string, buf *scratch) []span {
+// a.b-c, a_b_c, b-c and a. It leaves the second in buf.cleanName. Only the first maps of the path, up to
+// enclosing, name the value. Under any name but the stored one, a match by chance does not count.
+func (x *expression) findUnderPath(
+	spans []span, value []byte, path, stored string, enclosing int, buf *scratch,
+) []span {
 	search := func(name string) {
 		buf.pair = append(append(append(buf.pair[:0], name...), '='), value...)
+		before := len(spans)
 		spans = x.findInPair(spans, buf.pair, len(name)+1)
+		if len(spans) > before && name != stored && x.matchesByChance(name, buf.pair) {
+			spans = spans[:before]
+		}
 	}
 	dotted, last := path, strings.LastIndex(path, wire.PathSeparator)
 	if last >= 0 {
@@ -54,12 +62,24 @@ func (x *expression) findUnderPath(spans []span, value []byte, path string, buf 
 	}
 
 	search(path[last+1:])
-	for from, maps := 0, 0; from <= last && maps < maxEnclosingMaps; maps++ {
+	for from, maps := 0, 0; from <= last && maps < enclosing; maps++ {
 		end := from + strings.Index(path[from:], wire.PathSeparator)
 		search(dotted[:end])
 		from = end + 1
 	}
 	return spans
+}
+
+// matchesByChance reports whether the matches in name=value have nothing to do with the name, as those of \S{32,}.
+func (x *expression) matchesByChance(name string, pair []byte) bool {
+	// One alternative of an expression may name what another matches by chance.
+	const shortestWord = 3
+	word := strings.ToLower(name[strings.LastIndexAny(name, "._-")+1:])
+	if len(word) >= shortestWord && strings.Contains(strings.ToLower(x.re.String()), word) {
+		return false
+	}
+	scrambled := append([]byte(scrambleLetters(name)), pair[len(name):]...)
+	return slices.EqualFunc(x.re.FindAllSubmatchIndex(pair, -1), x.re.FindAllSubmatchIndex(scrambled, -1), slices.Equal)
 }
 
 // findInJSON searches each string, number and boolean of a document under its path. The elements of an array have the
@@ -71,6 +91,11 @@ func (x *expression) findInJSON(spans []span, doc *document, path string, buf *s
 	text, before := doc.text, len(spans)
 	doc.token = span{}
 	path = pathEnd(path)
+	// An attribute's name stands for all that it holds. A key within a document does not: user= is not about user.plan.
+	enclosing := 0
+	if path != "" {
+		enclosing = min(strings.Count(path, wire.PathSeparator)+1, maxEnclosingMaps)
+	}
 	// open has the paths of the arrays and objects around the token.
 	open := make([]string, 0, 8)
 	for at := 0; ; {
@@ -99,7 +124,7 @@ func (x *expression) findInJSON(spans []span, doc *document, path string, buf *s
 			continue
 		}
 		first := len(spans)
-		spans = x.findUnderPath(spans, content, path, buf)
+		spans = x.findUnderPath(spans, content, path, "", enclosing, buf)
 		for i := first; i < len(spans); i++ {
 			spans[i].start += token.start
 			spans[i].end += token.start
