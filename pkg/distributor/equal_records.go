@@ -95,6 +95,9 @@ func moveTies(entries []wire.PushEntry, equal []timedRecord) {
 // otlpEntries validates the records of an export as entries does, and sees that each stays an entry of its own.
 func (c *validator) otlpEntries(info *streamInfo, entries []wire.PushEntry) []wire.PushEntry {
 	lim := c.limits
+	if !lim.UnorderedWrites {
+		return c.separateInOrder(c.entries(info, entries))
+	}
 	if !lim.IncrementDuplicateTimestamp { // moveDuplicates needs the times as they were sent.
 		c.separateRecords(entries) // Samples and masks must see separate events.
 	}
@@ -102,8 +105,21 @@ func (c *validator) otlpEntries(info *streamInfo, entries []wire.PushEntry) []wi
 	if lim.IncrementDuplicateTimestamp || lim.MaxLineSizeTruncate || c.streamRules.Masked() {
 		c.separateRecords(kept) // Each of the three can make records equal.
 	}
-	if !lim.UnorderedWrites { // A moved record must not make the rest of its millisecond late.
-		slices.SortStableFunc(kept, func(a, b wire.PushEntry) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
-	}
 	return kept
+}
+
+// separateInOrder is separateRecords for a stream that refuses late entries. No record moves past the newest one,
+// because the next export may begin at that time. So equal records of that time stay duplicates.
+func (c *validator) separateInOrder(entries []wire.PushEntry) []wire.PushEntry {
+	if len(entries) == 0 {
+		return entries
+	}
+	byTime := func(a, b wire.PushEntry) int { return cmp.Compare(a.Timestamp, b.Timestamp) }
+	newest := slices.MaxFunc(entries, byTime).Timestamp
+	c.separateRecords(entries)
+	for i := range entries {
+		entries[i].Timestamp = min(entries[i].Timestamp, newest)
+	}
+	slices.SortStableFunc(entries, byTime)
+	return entries
 }

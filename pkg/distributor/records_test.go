@@ -145,6 +145,21 @@ func TestBroadMasksLeaveLabelsAlone(t *testing.T) {
 	}
 }
 
+func TestMasksLeaveWhatTheyDoNotName(t *testing.T) {
+	f := func(regex, want string) {
+		t.Helper()
+		d, m := withRules(t, conformanceLimits(), maskRule(webStream, regex))
+		const sent = `{"user":{"content_type":"text/plain"}}`
+		export(t, d, 204, oneScope(logRecord(1, object{"user": object{"content_type": "text/plain"}}, nil)))
+		pushTo(d, "u", stream(webStream, at(2, "a", model.Pair{Name: "ctx", Value: sent})))
+		stored := strings.Replace(sent, "text/plain", want, 1)
+		require.Equal(t, []string{"a ctx=" + stored, stored}, storedLines(m), regex)
+	}
+	f(`[\w+/=-]{20,}`, "text/plain")
+	f(`user=(\S+)`, "text/plain")
+	f(`\w*type=\S+|[\w+/=-]{20,}`, "[masked]")
+}
+
 func TestEqualRecords(t *testing.T) {
 	// In sent and want, a@1 is the line a at nanosecond 1. A slash begins the next scope.
 	f := func(lim limits.Limits, sent, want string, rules ...ingestrules.Rule) {
@@ -175,7 +190,7 @@ func TestEqualRecords(t *testing.T) {
 
 	ordered, incrementing, truncating := plain, plain, plain
 	ordered.UnorderedWrites = false
-	f(ordered, "a@1 a@1 b@1", "a@1 b@1 a@2")
+	f(ordered, "a@1 a@1 b@1 c@9 c@9", "a@1 b@1 a@2 c@9") // The next export may begin at 9.
 	incrementing.IncrementDuplicateTimestamp = true
 	f(incrementing, "a@1 b@1 b@1", "a@1 b@2 b@3")
 	truncating.MaxLineSize, truncating.MaxLineSizeTruncate = 1, true

@@ -127,10 +127,7 @@ func (s *shortening) apply(metadata []model.Pair) []model.Pair {
 	cutValues := 0
 	for _, p := range pairs {
 		if room := p.room(length); len(p.Value) > room {
-			if p.rank != essential {
-				room = min(room, maxCutValue)
-			}
-			short := s.cuts.of(p.Value, room).text
+			short := s.cuts.of(p.Value, min(room, maxCutValue)).text
 			s.noteLoss(p.Pair, len(p.Value)-len(short))
 			p.Value = short
 			cutValues++

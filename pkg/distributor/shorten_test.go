@@ -80,6 +80,7 @@ func TestShortenedRecordsKeepTheirMeaning(t *testing.T) {
 		require.Contains(t, stored[stackTraceName], ": root")
 		require.InDelta(t, maxCutValue, len(stored[stackTraceName]), 500)
 		stored = f(object{stackTraceName: trace, "exception_message": large}, "2 values truncated")
+		require.InDelta(t, maxCutValue, len(stored["exception_message"]), 500)
 		require.Contains(t, stored[stackTraceName], ": root")
 	}
 	f(numbered("http.request.header.h%d", 200, "v"), "82 attributes removed")
