@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -134,6 +135,8 @@ func (f *lineFinder) read(ctx context.Context, s *lineSource, at time.Time, limi
 		Query:     engine.Query{Start: end - int64(s.window), End: end},
 		Direction: model.Backward,
 		Limit:     limit,
+		// A quote adds only metadata. Parsed labels would bring back what line_format has removed.
+		Categorize: true,
 	}
 	for names := s.labelNames(); ; {
 		p.Expr = s.filtered(names)
@@ -147,6 +150,7 @@ func (f *lineFinder) read(ctx context.Context, s *lineSource, at time.Time, limi
 		if err != nil {
 			return nil, err
 		}
+		streams = withAllLabels(streams)
 		known := len(names)
 		for _, stream := range streams {
 			s.seriesLabels(stream.Labels).Range(func(l labels.Label) {
@@ -159,6 +163,19 @@ func (f *lineFinder) read(ctx context.Context, s *lineSource, at time.Time, limi
 			return linesOf(streams), nil
 		}
 	}
+}
+
+// withAllLabels returns a stream for each entry, whose labels include the entry's metadata and parsed labels.
+func withAllLabels(streams engine.Streams) (out engine.Streams) {
+	for _, stream := range streams {
+		for i := range stream.Entries {
+			all := stream.Labels.Map()
+			maps.Copy(all, stream.Entries[i].Metadata.Map())
+			maps.Copy(all, stream.Entries[i].Parsed.Map())
+			out = append(out, engine.LogStream{Labels: labels.FromMap(all), Entries: stream.Entries[i : i+1]})
+		}
+	}
+	return out
 }
 
 func linesOf(streams engine.Streams) []Line {
@@ -174,7 +191,7 @@ func linesOf(streams engine.Streams) []Line {
 				Line:   plainText(e.Line),
 				Time:   time.Unix(0, e.Timestamp).UTC(),
 				Labels: set,
-				quote:  plainText(meaning.Read(e.Line, stream.Labels).Quote(maxLineBytes)),
+				quote:  plainText(meaning.Read(e.Line, e.Metadata).Quote(maxLineBytes)),
 			})
 		}
 	}

@@ -240,3 +240,15 @@ func TestLinesAreNoLabels(t *testing.T) {
 	require.Len(t, errs, 1)
 	require.ErrorContains(t, errs[0], "lines is for annotations")
 }
+
+func TestQuoteAddsNoParsedLabels(t *testing.T) {
+	source := enginetest.New(enginetest.Options{})
+	source.Add(labels.FromStrings("app", "a"), model.Entry{
+		Timestamp: epoch.UnixNano(),
+		Line:      "msg=failed err=private",
+		Metadata:  []model.Pair{{Name: "exception_type", Value: "KeyError"}},
+	})
+	res, _ := evalOver(t, source, `sum(count_over_time({app="a"} | logfmt | line_format "{{.msg}}" [1m]))`,
+		`{{ range lines 1 }}{{ . }}; {{ .Labels.app }} {{ .Labels.msg }} {{ .Labels.exception_type }}{{ end }}`)
+	require.Equal(t, texts{"{}": "failed · KeyError; a failed KeyError"}, annotationsByLabels(res))
+}
