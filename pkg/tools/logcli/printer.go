@@ -115,6 +115,9 @@ type printer struct {
 	// it is nil before the first page.
 	rows     bool
 	constant map[string]map[string]string
+	// services has what the rows so far have shown of each service.
+	services  map[string]serviceStreams
+	notedCuts bool
 }
 
 // page writes entries in their order.

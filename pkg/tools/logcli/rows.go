@@ -27,10 +27,11 @@ func (p *printer) asRows(entries []client.Entry) []client.Entry {
 	if p.constant == nil {
 		p.findConstant(entries)
 	}
+	p.compareStreams(entries)
 	rows := slices.Clone(entries)
 	for i := range rows {
 		if e := &rows[i]; e.Stream != nil {
-			e.Line, e.Labels = p.rowText(e), rowLabels(e)
+			e.Line, e.Labels = p.rowText(e), p.rowLabels(e)
 		}
 	}
 	return rows
@@ -43,15 +44,53 @@ func metadataOf(e *client.Entry) map[string]string {
 	return metadata
 }
 
-// rowLabels returns the labels before the message. Of the resource of an OpenTelemetry record only the service stays.
-func rowLabels(e *client.Entry) map[string]string {
+// serviceStreams has the first stream of a service, and the labels in which its other streams differ from that.
+type serviceStreams struct {
+	first   map[string]string
+	differs map[string]bool
+}
+
+// compareStreams finds the labels that tell the streams of a service apart, such as the environment or the pod.
+func (p *printer) compareStreams(entries []client.Entry) {
+	if p.services == nil {
+		p.services = map[string]serviceStreams{}
+	}
+	for i := range entries {
+		stream := entries[i].Stream
+		s, ok := p.services[stream[searchexpr.ServiceName]]
+		if !ok {
+			s = serviceStreams{first: stream, differs: map[string]bool{}}
+			p.services[stream[searchexpr.ServiceName]] = s
+		}
+		for _, set := range []map[string]string{s.first, stream} {
+			for name := range set {
+				s.differs[name] = s.differs[name] || stream[name] != s.first[name]
+			}
+		}
+	}
+}
+
+// noteCuts says once how to see the stack traces and long values that rows leave out.
+func (p *printer) noteCuts(e *client.Entry, m *meaning.Entry) {
+	if p.quiet || p.notedCuts {
+		return
+	}
+	isLong := func(name string) bool { return len(e.Labels[name]) > maxAttribute }
+	if p.notedCuts = m.Exception.Stack.InMetadata || slices.ContainsFunc(m.Attributes(), isLong); p.notedCuts {
+		p.io.Notef("Stack traces and long attributes are shortened. -output=jsonl shows them whole.")
+	}
+}
+
+// rowLabels returns the labels before the message. Of the resource of an OpenTelemetry record only the service stays,
+// and what tells its streams apart.
+func (p *printer) rowLabels(e *client.Entry) map[string]string {
 	isRecord := false
 	for name := range metadataOf(e) {
 		isRecord = isRecord || name != logline.DetectedLevel && meaning.NamesBackground(name)
 	}
-	out := maps.Clone(e.Stream)
+	out, differs := maps.Clone(e.Stream), p.services[e.Stream[searchexpr.ServiceName]].differs
 	maps.DeleteFunc(out, func(name, _ string) bool {
-		return isRecord && name != searchexpr.ServiceName && meaning.NamesBackground(name)
+		return isRecord && name != searchexpr.ServiceName && meaning.NamesBackground(name) && !differs[name]
 	})
 	if level := e.Labels[logline.DetectedLevel]; level != "" {
 		out[logline.DetectedLevel] = level
@@ -90,6 +129,7 @@ func (p *printer) findConstant(entries []client.Entry) {
 func (p *printer) rowText(e *client.Entry) string {
 	metadata := p.shown(metadataOf(e))
 	m := meaning.Read(e.Line, labels.FromMap(metadata))
+	p.noteCuts(e, m)
 	first, below, multiline := strings.Cut(e.Line, "\n")
 	parts := []string{strings.TrimSuffix(first, "\r")}
 	if m.Message.InMetadata {
@@ -134,7 +174,7 @@ func (p *printer) attributes(e *client.Entry, m *meaning.Entry) string {
 	names := slices.DeleteFunc(m.Attributes(), func(name string) bool { return constant[name] == e.Labels[name] })
 	for _, searched := range p.searched {
 		name := searched.Label
-		isHidden := e.Labels[name] != "" && meaning.NamesBackground(name) && rowLabels(e)[name] == ""
+		isHidden := e.Labels[name] != "" && meaning.NamesBackground(name) && p.rowLabels(e)[name] == ""
 		if isHidden && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
