@@ -57,7 +57,7 @@
 // Only subexpressions of a metric query are cut into shards (engine.Subexprs decides which). A subexpression is a part of
 // the expression whose results can be added up or compared. This member evaluates the rest of the expression. Parts of a rate are counts or sums, and sums
 // have twice the digits of a float64 until they are complete. So the answer does not depend on the number of parts.
-// A series may have entries in several parts, so max, count and topk run after the join (whole_series.go).
+// Parts of max, count and topk run again if a series had entries in several of them (whole_series.go).
 //
 // Unflushed lines are evaluated by the members that hold them, whatever their target: each gets a share of the streams
 // (shares.go). For a quantile they send samples (quantiles.go). A query that mostly reads the bucket gives shares only

@@ -21,7 +21,7 @@ func (r *request) instant(p engine.MetricRequest, expr syntax.SampleExpr) (engin
 		w = r.estimateMetricCost(r.ctx, expr, p.End, p.End)
 	}
 	parts := r.partsOf(w)
-	subexprs := r.subexprsOf(expr)
+	subexprs := engine.Subexprs(expr)
 	windows := make([]*window, len(subexprs))
 	sliced := false
 	for i := range subexprs {

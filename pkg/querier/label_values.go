@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/membudget"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
@@ -46,6 +48,9 @@ func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r Labe
 	var ofMetadata []string
 	isLabel, err := q.isLabelWithin(ctx, ids, name, r)
 	if err == nil && !isLabel {
+		searched.Interval, err = q.afterChunksOfLoki(ctx, ids, searched)
+	}
+	if err == nil && !isLabel && !searched.Interval.Empty() {
 		ofMetadata, err = q.metadataValues(ctx, ids, name, searched)
 	}
 	switch {
@@ -84,6 +89,45 @@ func (q *Querier) timeWithMetadata(ids []string, name string, within model.Inter
 		}
 	}
 	return within
+}
+
+// afterChunksOfLoki returns the part of a request's interval after the last chunk before v13 that has no skip index.
+// Loki wrote such chunks, without metadata, and a search would fetch them all. But one of our own may have lost its
+// skip index, which only a fetch could tell. So a shortened interval comes with a warning.
+func (q *Querier) afterChunksOfLoki(ctx context.Context, ids []string, r LabelRequest) (model.Interval, error) {
+	rest := r.Interval
+	if q.deps.SkipIndexed == nil || !q.cfg.BeforeV13.Overlaps(rest) {
+		return rest, nil
+	}
+	oldest := oldestVisible(q.strictest(ids), q.now())
+	visible := lookback{source: labelpolicy.Restrict(q.deps.SkipIndexed), oldest: oldest}
+	shorten := func(ctx context.Context, sel logql.Selection) error {
+		streams, err := visible.Select(ctx, sel)
+		for _, stream := range streams {
+			for _, c := range slices.Backward(stream.Chunks) {
+				first, last := c.Bounds()
+				if rest.Overlaps(first, last) && q.cfg.BeforeV13.Contains(first) && lacksSkipIndex(ctx, c) {
+					rest.Start = min(last+1, rest.End)
+				}
+			}
+		}
+		return err
+	}
+	err := q.ask(ctx, "labels", &r, func(ctx context.Context, _ logql.Queryable) error {
+		return fanout.EachTenant(ctx, ids, logql.Selection{Matchers: r.Matchers, Interval: r.Interval}, shorten)
+	})
+	if rest != r.Interval {
+		Warn(ctx, fmt.Sprintf("structured metadata before %s was not searched for values: chunks of a schema "+
+			"before v13 have no skip indexes yet", time.Unix(0, rest.Start).UTC().Format(time.RFC3339)))
+	}
+	return rest, err
+}
+
+// lacksSkipIndex reports whether a chunk is known to have no skip index. An error is left to the search that follows.
+func lacksSkipIndex(ctx context.Context, c logql.LazyChunk) bool {
+	var noParts skipindex.Parts
+	index, err := c.BlockIndex(ctx, nil, noParts)
+	return err == nil && index == nil
 }
 
 // isLabelWithin reports whether a selected stream has a label, and a chunk in the interval. One stream settles that, so

@@ -88,6 +88,8 @@ func (c Config) Validate() error {
 type Deps struct {
 	// Sources are queried in this order: those that hold the newest entries first.
 	Sources []logql.Queryable
+	// SkipIndexed has the stored chunks whose skip indexes this process can read. It is nil if these are disabled.
+	SkipIndexed logql.Queryable
 	// Changes returns the write counters for an interval of each member that a query reads; nil means that no results
 	// are cached. It fails if one of them does not answer.
 	Changes func(ctx context.Context, tenant string, span model.Interval) ([]dataversion.State, error)
@@ -225,12 +227,6 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 		res, err = begin(ctx).evaluate(req)
 		return err
 	})
-	if errors.Is(err, engine.ErrMaxMemory) && r != nil && r.mayReduce.Load() {
-		err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
-			res, err = begin(ctx).evaluateReduced(req)
-			return err
-		})
-	}
 	if refusal := err; exceededCostLimit(refusal) != "" && namesService(query.Expr) {
 		err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
 			res, err = begin(ctx).evaluateOwnStreams(req, refusal)

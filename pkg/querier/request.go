@@ -7,7 +7,6 @@ import (
 	"math"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -45,10 +44,6 @@ type request struct {
 	// noCache neither reads nor fills the caches.
 	noCache bool
 	id      logql.RequestID
-	// reduces makes parts aggregate their series, and mayReduce is set once that would have saved memory
-	// (whole_series.go).
-	reduces   bool
-	mayReduce atomic.Bool
 
 	mu    sync.Mutex
 	stats engine.Stats

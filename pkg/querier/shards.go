@@ -36,7 +36,7 @@ func (d division) shardsEach() int { return (d.shards-1)/max(1, len(d.held)) + 1
 // It finds the shares itself.
 func (r *request) execSharded(ctx context.Context, p engine.MetricRequest, cut division) (engine.Result, error) {
 	expr, _ := p.Expr.(syntax.SampleExpr)
-	subexprs := r.subexprsOf(expr)
+	subexprs := engine.Subexprs(expr)
 	if !shardable(expr) {
 		if !slices.ContainsFunc(subexprs, r.sendsSamples) {
 			return r.execShard(ctx, p, cut.timePart, r.engine)
@@ -95,21 +95,22 @@ func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.M
 	if l.Combine == engine.CombineNone {
 		cut.shards, cut.held = 1, nil
 	}
+	if l.WholeSeries != nil && cut.parts() > 1 {
+		return r.execWholeSeries(ctx, l, p, cut)
+	}
+	return r.joinParts(ctx, l, p, cut)
+}
+
+// joinParts runs a subexpression in the parts of a division, and joins their results.
+func (r *request) joinParts(
+	ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division,
+) (engine.Matrix, []string, error) {
 	lim := r.engine
 	if !lim.PartialSeries || l.At != p.Expr {
 		lim.MaxSeries = 0 // that of the result counts, not that of what it is made of
 	} // else the first series of the result are among the first ones of each part
 	p.Expr, p.Text, p.Rests = l.Expr, "", l.Combine == engine.CombineSum
 	p.Counts = l.Combine == engine.CombineAverage
-	if l.Reduced != nil {
-		r.mayReduce.Store(true)
-	}
-	if l.WholeSeries != nil && cut.parts() > 1 {
-		var err error
-		if cut, err = r.withWholeSeries(ctx, l.WholeSeries, p, cut); err != nil {
-			return nil, nil, err
-		}
-	}
 	parts := make([]engine.Matrix, cut.parts())
 	if len(parts) > 1 {
 		p.Checkpoint = nil // All parts must have the same steps.

@@ -2,9 +2,10 @@ package querier
 
 import (
 	"context"
+	"errors"
 	"slices"
-	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -12,82 +13,127 @@ import (
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
-// A series has entries of several streams if pod is a label of one stream and structured metadata in another. So the
-// parts of max(count_over_time(...)) return their series, and the maximum is taken after the join.
+// execWholeSeries evaluates a subexpression such as max(count_over_time(...)), whose parts aggregate their own series.
+// That is wrong if a series has streams in two parts: pod may be a label of one, and structured metadata in another.
 //
-// All series together may exceed the memory of one member. The query then runs once more, and each part aggregates its
-// own series (engine.Subexpr.Reduced). For that, streams that may share a series must be in one part. Finding these
-// streams takes a query for each label name, which is why this way comes second.
-
-// subexprsOf returns the subexpressions in which the request evaluates an expression.
-func (r *request) subexprsOf(expr syntax.SampleExpr) []engine.Subexpr {
-	subexprs := engine.Subexprs(expr)
-	if mayDivide := r.spread != nil; mayDivide && !r.reduces {
-		return subexprs
-	}
-	for i := range subexprs {
-		if reduced := subexprs[i].Reduced; reduced != nil {
-			subexprs[i] = *reduced
+// This is rare, so it is checked after the parts have run. The check asks all members, and so sees every line that a
+// part has seen, even one that arrived during the query. If it fails, the parts run again with such streams together.
+func (r *request) execWholeSeries(
+	ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division,
+) (engine.Matrix, []string, error) {
+	p.Checkpoint = nil
+	part := p
+	part.Expr = l.Expr
+	_, read := readBy(part)
+	sel := logql.Selection{Matchers: l.WholeSeries.Selection(), Interval: read}
+	for range 2 {
+		joined, warnings, err := r.joinParts(ctx, l, p, cut)
+		if err != nil {
+			return nil, nil, err
 		}
+		better, err := r.checkDivision(ctx, sel, cut)
+		if err != nil || better == nil {
+			return joined, warnings, err
+		}
+		cut = division{timePart: cut.timePart, shards: len(better), listed: better}
 	}
-	return subexprs
+	// New streams keep arriving. A single part needs no check.
+	return r.joinParts(ctx, l, p, division{timePart: cut.timePart, shards: 1})
 }
 
-// evaluateReduced evaluates a query in parts that aggregate their own series.
-func (r *request) evaluateReduced(req engine.Request) (engine.Result, error) {
-	r.reduces = true
-	return r.evaluate(req)
-}
-
-// withWholeSeries returns a division of a run into as many parts as cut has, in which each series of a query lies in
-// one part. Two streams share no series if they differ in a label that no line has as metadata.
-func (r *request) withWholeSeries(
-	ctx context.Context, query *syntax.LogQuery, p engine.MetricRequest, cut division,
-) (division, error) {
-	_, read := readBy(p)
-	sel := logql.Selection{Matchers: query.Selection(), Interval: read}
-	fetches := &logql.FetchStats{}
-	lookups, end := membudget.Scope(logql.WithFetchStats(ctx, fetches))
-	defer end()
-
-	names, err := r.src.LabelNames(lookups, sel)
+// checkDivision returns nil if each series of a selection lies in one part, and otherwise shares for which that holds.
+func (r *request) checkDivision(ctx context.Context, sel logql.Selection, cut division) ([]logql.Share, error) {
+	var streams []labels.Labels
+	var names []string
+	listErr := r.lookUp(ctx, func(ctx context.Context) (err error) {
+		streams, err = r.streamsOf(ctx, sel)
+		return err
+	})
+	err := listErr
+	if _, tooMany := errors.AsType[*membudget.Error](listErr); tooMany {
+		// The streams fit only into the memory of several members, so any of their labels is suspect.
+		err = r.lookUp(ctx, func(ctx context.Context) (err error) {
+			names, err = r.src.LabelNames(ctx, sel)
+			return err
+		})
+	} else {
+		names = ambiguousNames(streams)
+	}
 	if err != nil {
-		return cut, err
+		return nil, err
 	}
+
 	var mixed []string
 	for _, name := range names {
 		found, err := r.mayBeMetadata(ctx, name, sel, cut)
 		if err != nil {
-			return cut, err
+			return nil, err
 		}
 		if found {
 			mixed = append(mixed, name)
 		}
 	}
-	if len(mixed) > 0 {
-		streams, err := r.src.Series(lookups, sel)
-		if err != nil {
-			return cut, selectionTooLarge(err, r.engine.Memory)
-		}
-		cut.shards, cut.held = cut.parts(), nil
-		cut.listed = divideWithout(streams, mixed, cut.shards)
+	if len(mixed) == 0 {
+		return nil, nil
 	}
+	if listErr != nil {
+		return nil, selectionTooLarge(listErr, r.engine.Memory)
+	}
+	groups := groupStreams(streams, labels.Labels.BytesWithoutLabels, mixed)
+	if !slices.ContainsFunc(groups, cut.maySeparate) {
+		return nil, nil
+	}
+	return divideGroups(groups, cut.parts()), nil
+}
 
-	verdict := completeness.Of(fetches)
-	Warn(ctx, verdict.Warnings...)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.incomplete = r.incomplete || !verdict.Cacheable
-	return cut, nil
+// lookUp runs a lookup in the index on which the result depends, and records what its answer may lack.
+func (r *request) lookUp(ctx context.Context, ask func(context.Context) error) error {
+	if r.localRuns != nil {
+		if err := r.localRuns.Acquire(ctx, 1); err != nil {
+			return err
+		}
+		defer r.localRuns.Release(1)
+	}
+	return r.q.retry(ctx, func() error {
+		fetches := &logql.FetchStats{Of: &r.id}
+		ctx, end := membudget.Scope(logql.WithFetchStats(ctx, fetches))
+		defer end()
+		if err := ask(ctx); err != nil {
+			return err
+		}
+		verdict := completeness.Of(fetches)
+		Warn(ctx, verdict.Warnings...)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.incomplete = r.incomplete || !verdict.Cacheable
+		return nil
+	})
+}
+
+// streamsOf returns at least the streams that Select would, some of them twice. With tsdb, Series leaves out the last
+// millisecond of its interval and of each day within it, as Loki does.
+func (r *request) streamsOf(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
+	const milli = int64(time.Millisecond)
+	sel.Interval.End += milli
+	streams, err := r.src.Series(ctx, sel)
+	isTSDB, end := r.q.deps.Peers.TSDB, sel.Interval.End
+	for midnight := sel.Days().Start + day; err == nil && isTSDB != nil && midnight < end; midnight += day {
+		if isTSDB(midnight - 1) {
+			var late []labels.Labels
+			sel.Interval = model.Interval{Start: midnight - milli, End: midnight + 1}
+			late, err = r.src.Series(ctx, sel)
+			streams = append(streams, late...)
+		}
+	}
+	return streams, err
 }
 
 // mayBeMetadata reports whether structured metadata may set a label of some selected line.
 func (r *request) mayBeMetadata(ctx context.Context, name string, sel logql.Selection, cut division) (bool, error) {
-	// Metadata that is named like a label of its stream gets this suffix, and then replaces a label with the suffix.
-	if strings.HasSuffix(name, "_extracted") || !canFilterBy(name) {
+	if isReplaceable(name) || !canFilterBy(name) {
 		return true, nil
 	}
 	query := engine.Query{
@@ -106,33 +152,4 @@ func (r *request) mayBeMetadata(ctx context.Context, name string, sel logql.Sele
 	}
 	err := r.execParts(ctx, engine.LogRequest{Query: query, Limit: 1}, r.engine, cut, take)
 	return found.Load(), err
-}
-
-// divideWithout divides all streams into n shares, so that listed streams which differ only in the ignored labels are
-// in one share. The first share also has the streams that are not listed.
-func divideWithout(streams []labels.Labels, ignored []string, n int) []logql.Share {
-	// Shares cannot tell streams of equal hashes apart, so the groups of such streams stay in the first share.
-	groups, colliding := make(map[uint32]uint64, len(streams)), map[uint64]bool{}
-	b := labels.NewBuilder(labels.EmptyLabels())
-	for _, stream := range streams {
-		b.Reset(stream)
-		hash, group := logql.StreamHash(stream), labels.StableHash(b.Del(ignored...).Labels())
-		if other, known := groups[hash]; known && other != group {
-			colliding[group], colliding[other] = true, true
-		}
-		groups[hash] = group
-	}
-
-	list := make([]logql.Share, n)
-	list[0].Rest = true
-	for hash, group := range groups {
-		if k := group % uint64(n); k > 0 && !colliding[group] {
-			list[k].Hashes = append(list[k].Hashes, hash)
-			list[0].Hashes = append(list[0].Hashes, hash)
-		}
-	}
-	for i := range list {
-		slices.Sort(list[i].Hashes)
-	}
-	return list
 }

@@ -3,6 +3,7 @@ package querier_test
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -12,10 +13,12 @@ import (
 	"logstore/internal/membudget"
 	"logstore/internal/testshort"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
 )
@@ -100,4 +103,72 @@ func TestSeriesExceedTheMemoryOfOneMember(t *testing.T) {
 		require.ErrorIs(t, err, engine.ErrMaxMemory, "the series fit")
 		w.compare(t, c.tenants, over(c.outer))
 	}
+}
+
+// TestPartsAggregateTheirSeries has streams with different label names, and metadata that joins none of them.
+func TestPartsAggregateTheirSeries(t *testing.T) {
+	var calls, received atomic.Int64
+	w := newWorld(t, 2, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) {
+		alwaysInShares(d)
+		call := d.Peers.Call
+		d.Peers.Call = func(ctx context.Context, member string, req []byte) ([]byte, error) {
+			answer, err := call(ctx, member, req)
+			calls.Add(1)
+			received.Add(int64(len(answer)))
+			return answer, err
+		}
+	})
+	e := model.Entry{Timestamp: w.now.Add(-time.Hour).UnixNano(), Metadata: []model.Pair{{Name: "id", Value: "1"}}}
+	for i := range 200 {
+		w.src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i)), e)
+		w.src.Add(labels.FromStrings("app", "b", "unit", fmt.Sprint(i)), e)
+	}
+	p := w.lastHour(t, `count(count_over_time({app=~"a|b"} [2h]))`, time.Minute)
+	p.Instant, p.Start = true, p.End
+	w.compare(t, "t", p)
+	require.EqualValues(t, 2, calls.Swap(0), "one part for each peer")
+	require.Less(t, received.Swap(0), int64(1000))
+
+	w.src.Add(labels.FromStrings("app", "a"), e)
+	w.compare(t, "t", p)
+	require.EqualValues(t, 4, calls.Load(), "and a search for pod in the metadata")
+	require.Less(t, received.Load(), int64(1000))
+}
+
+// arrivals is a source that calls a function after each listing of its streams.
+type arrivals struct {
+	logql.Queryable
+	arrive func()
+}
+
+func (a arrivals) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
+	defer a.arrive()
+	return a.Queryable.Series(ctx, sel)
+}
+
+// TestStreamsArriveDuringTheQuery adds a further stream to each series whenever the streams have been listed.
+func TestStreamsArriveDuringTheQuery(t *testing.T) {
+	const pods = 20
+	var w *world
+	moved := []string{"nothing", "a", "b", "c", "d"}
+	arrive := func() {
+		for i := range pods {
+			var e refeval.Entry
+			e.Stream = labels.FromStrings("a", "1", "b", "1", "c", "1", "d", "1", "pod", fmt.Sprint(i))
+			e.Timestamp = w.now.Add(-time.Hour).UnixNano()
+			e.MoveLabel(moved[0])
+			w.src.Add(e.Stream, e.Entry)
+		}
+		moved = moved[1:]
+	}
+	w = newWorld(t, 2, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) {
+		alwaysInShares(d)
+		d.Sources[0] = arrivals{d.Sources[0], arrive}
+	})
+	arrive()
+	arrive()
+	p := w.lastHour(t, `count(count_over_time({pod=~".+"} [2h]))`, time.Minute)
+	p.Instant, p.Start = true, p.End
+	w.compare(t, "t", p)
+	require.Len(t, moved, 1, "streams have arrived twice")
 }

@@ -91,11 +91,8 @@ type Subexpr struct {
 	Per float64
 	// Window is the range aggregation of Expr if the parts may be parts of its window, too.
 	Window *syntax.RangeAggregation
-	// Reduced, if it is set, may replace this subexpression. It includes the vector aggregation around it, so its parts
-	// return far fewer series. But it is right only if no series has entries in two parts. Dividing the streams does not
-	// ensure that: a name may be a label of one stream, and structured metadata in another.
-	Reduced *Subexpr
-	// WholeSeries is set in a Reduced subexpression. It is the query whose series must not be divided.
+	// WholeSeries, if it is set, is a query none of whose series may have entries in two parts. Dividing the streams
+	// does not ensure that: a name may be a label of one stream, and structured metadata in another.
 	WholeSeries *syntax.LogQuery
 }
 
@@ -184,7 +181,7 @@ func vectorSubexprs(e *syntax.VectorAggregation) []Subexpr {
 	if inner == nil {
 		return spanningSubexprs(e)
 	}
-	reduced := &Subexpr{Expr: e, At: e, Per: 1, WholeSeries: inner.Query}
+	reduced := Subexpr{Expr: e, At: e, Per: 1, WholeSeries: inner.Query}
 	switch e.Op {
 	case syntax.OpSum, syntax.OpCount:
 		reduced.Combine = CombineSum
@@ -198,10 +195,7 @@ func vectorSubexprs(e *syntax.VectorAggregation) []Subexpr {
 	default:
 		return Subexprs(e.Expr)
 	}
-	part := rangeSubexpr(inner)
-	// The window stays whole, or each of its slices would hold all series.
-	part.Window, part.Reduced = nil, reduced
-	return []Subexpr{part}
+	return []Subexpr{reduced}
 }
 
 // spanningSubexprs is vectorSubexprs for an operand whose series may lack labels of their streams. Where the scan

@@ -34,11 +34,6 @@ func TestSubexprs(t *testing.T) {
 		require.NoError(t, err)
 		var got []string
 		for _, l := range Subexprs(e.(syntax.SampleExpr)) {
-			if l.Reduced != nil {
-				require.IsType(t, &syntax.RangeAggregation{}, l.Expr, "parts return the series of %s", query)
-				require.Equal(t, CombineSum, l.Combine, query)
-				l = *l.Reduced
-			}
 			got = append(got, l.Expr.String()+" "+map[Combination]string{CombineNone: "whole", CombineAppend: "apart", CombineSum: "sums", CombineMin: "minima", CombineMax: "maxima", CombineAverage: "averages"}[l.Combine])
 		}
 		require.Equal(t, want, got, query)
