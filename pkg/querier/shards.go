@@ -98,13 +98,22 @@ func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.M
 	if l.WholeSeries != nil && cut.parts() > 1 {
 		return r.execWholeSeries(ctx, l, p, cut)
 	}
-	return r.joinParts(ctx, l, p, cut)
+	joined, err := r.joinParts(ctx, l, p, cut)
+	return joined.series, joined.warnings, err
+}
+
+// joinedParts is the result of a subexpression.
+type joinedParts struct {
+	series   engine.Matrix
+	warnings []string
+	// disjoint is set if the parts have shown that they share no series.
+	disjoint bool
 }
 
 // joinParts runs a subexpression in the parts of a division, and joins their results.
 func (r *request) joinParts(
 	ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division,
-) (engine.Matrix, []string, error) {
+) (joinedParts, error) {
 	lim := r.engine
 	if !lim.PartialSeries || l.At != p.Expr {
 		lim.MaxSeries = 0 // that of the result counts, not that of what it is made of
@@ -116,15 +125,16 @@ func (r *request) joinParts(
 		p.Checkpoint = nil // All parts must have the same steps.
 		joinedAggregations.Taken(1)
 	}
-	warnings := make([][]string, len(parts))
+	warnings, own := make([][]string, len(parts)), make([]bool, len(parts))
 	err := r.execParts(ctx, p, lim, cut, func(k int, res engine.Result) error {
-		parts[k], warnings[k] = seriesOf(res.Value), res.Warnings
+		parts[k], warnings[k], own[k] = seriesOf(res.Value), res.Warnings, res.Stats.HasOnlyOwnSeries()
 		return r.engine.Hold(matrixBytes(parts[k]))
 	})
 	if err != nil {
-		return nil, nil, err
+		return joinedParts{}, err
 	}
-	return l.Join(parts), slices.Concat(warnings...), nil
+	disjoint := len(parts) == 1 || !slices.Contains(own, false)
+	return joinedParts{series: l.Join(parts), warnings: slices.Concat(warnings...), disjoint: disjoint}, nil
 }
 
 // seriesOf returns the series of a metric result.

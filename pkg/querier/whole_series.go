@@ -19,8 +19,9 @@ import (
 // execWholeSeries evaluates a subexpression such as max(count_over_time(...)), whose parts aggregate their own series.
 // That is wrong if a series has streams in two parts: pod may be a label of one, and structured metadata in another.
 //
-// This is rare, so it is checked after the parts have run. The check asks all members, and so sees every line that a
-// part has seen, even one that arrived during the query. If it fails, the parts run again with such streams together.
+// This is rare, so it is checked after the parts have run. Without metadata their statistics rule it out. Otherwise
+// checkDivision asks all members, and so sees every line that a part has seen, even one that arrived during the query.
+// If that check fails, the parts run again with such streams together.
 func (r *request) execWholeSeries(
 	ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division,
 ) (engine.Matrix, []string, error) {
@@ -29,19 +30,21 @@ func (r *request) execWholeSeries(
 	part.Expr = l.Expr
 	_, read := readBy(part)
 	sel := logql.Selection{Matchers: l.WholeSeries.Selection(), Interval: read}
-	for range 2 {
-		joined, warnings, err := r.joinParts(ctx, l, p, cut)
-		if err != nil {
-			return nil, nil, err
+	for {
+		joined, err := r.joinParts(ctx, l, p, cut)
+		var better []logql.Share
+		if err == nil && !joined.disjoint {
+			better, err = r.checkDivision(ctx, sel, cut)
 		}
-		better, err := r.checkDivision(ctx, sel, cut)
-		if err != nil || better == nil {
-			return joined, warnings, err
+		switch {
+		case better == nil:
+			return joined.series, joined.warnings, err
+		case cut.listed == nil:
+			cut = division{timePart: cut.timePart, shards: len(better), listed: better}
+		default: // New streams keep arriving. A single part needs no check.
+			cut = division{timePart: cut.timePart, shards: 1}
 		}
-		cut = division{timePart: cut.timePart, shards: len(better), listed: better}
 	}
-	// New streams keep arriving. A single part needs no check.
-	return r.joinParts(ctx, l, p, division{timePart: cut.timePart, shards: 1})
 }
 
 // checkDivision returns nil if each series of a selection lies in one part, and otherwise shares for which that holds.

@@ -166,9 +166,12 @@ func TestStreamsArriveDuringTheQuery(t *testing.T) {
 		d.Sources[0] = arrivals{d.Sources[0], arrive}
 	})
 	arrive()
-	arrive()
 	p := w.lastHour(t, `count(count_over_time({pod=~".+"} [2h]))`, time.Minute)
 	p.Instant, p.Start = true, p.End
+	w.compare(t, "t", p)
+	require.Len(t, moved, 4, "streams without metadata are not listed")
+
+	arrive()
 	w.compare(t, "t", p)
 	require.Len(t, moved, 1, "streams have arrived twice")
 }

@@ -52,6 +52,8 @@ type memTracker struct {
 	parts Stats
 	// returned entries and reaching chunks are counted by the query's own goroutine.
 	returned, reaching int64
+	// ownSeries is set by that goroutine, too (own_series.go).
+	ownSeries bool
 }
 
 // load decompresses the block of a step into the batch, and counts its bytes and its reason.
@@ -112,6 +114,7 @@ func (a *memTracker) stats(started time.Time) Stats {
 		PostFilterLines: a.passed.Load(), MetadataBytesProcessed: a.pairs.Load(),
 		BlocksSkipped: a.skipped.Load(), BlocksDescribed: a.described.Load() + a.counted.Load(), BlocksColumnar: a.columnar.Load(),
 		EntriesReturned: a.returned, Parts: a.parts.Parts, ExecTime: time.Since(started),
+		RunsOfOwnSeries: int64(boolToInt(a.ownSeries)),
 	}
 }
 

@@ -25,6 +25,9 @@ type scan struct {
 	early *earlyEnd
 	// hashes is nil unless the scan must check that a label is unique to each line (unique_label.go).
 	hashes *hashSet
+	// notesStreams makes the scan keep the labels of its streams in selected.
+	notesStreams bool
+	selected     streamLabels
 }
 
 // newScan returns the scan of a range aggregation.
@@ -67,6 +70,9 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 	streams, err := s.selectStreams(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if s.notesStreams {
+		s.selected = labelsOfStreams(streams)
 	}
 	counted := newWorker(ctx, s)
 	if streams, err = s.count(ctx, counted, streams); err != nil || len(streams) == 0 {

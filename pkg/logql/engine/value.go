@@ -136,6 +136,8 @@ type Stats struct {
 	Chunks  FetchStats
 	// BucketRequests and BucketBytes count all that the query asked of the bucket: index, skip indexes and chunks.
 	BucketRequests, BucketBytes int64
+	// RunsOfOwnSeries counts the runs in which all series had the labels of their streams (own_series.go).
+	RunsOfOwnSeries int64
 }
 
 // CacheStats counts the use of a cache by one query.
@@ -163,7 +165,9 @@ func (s *Stats) Fields() []*int64 {
 }
 
 // LaterFields returns the other numbers that add up, in a stable order: new ones are appended.
-func (s *Stats) LaterFields() []*int64 { return []*int64{&s.BucketRequests, &s.BucketBytes} }
+func (s *Stats) LaterFields() []*int64 {
+	return []*int64{&s.BucketRequests, &s.BucketBytes, &s.RunsOfOwnSeries}
+}
 
 // Add adds the statistics of another part of the query; ExecTime is left to the caller.
 func (s *Stats) Add(o Stats) {
