@@ -55,7 +55,8 @@ async function* lines(body: ReadableStream<Uint8Array>): AsyncGenerator<string> 
 export const mostRows = 100, mostPatterns = 500;
 
 // readChanged tells what has come ten times a second, and once more at the end. With patterns it asks for all of them, also
-// those that did not change. With automatic the store chooses the comparison range. With quick it may read a smaller sample.
+// those that did not change. With automatic the store chooses the comparison range. With quick it may read a smaller sample,
+// and the answer is read in one piece.
 export async function readChanged(c: Compared & { automatic?: boolean; quick?: boolean }, tell: (a: Answer) => void, signal: AbortSignal, patterns = false) {
   const res = await request('/logstore/api/v1/changed',
     { query: c.query, start: ns(c.from), end: ns(c.to), ...(!c.automatic && { other_start: ns(c.otherFrom), other_end: ns(c.otherTo) }), limit: patterns ? mostPatterns : mostRows, patterns: patterns ? 'true' : '', ...(c.quick && { quick: 'true' }) },
@@ -64,7 +65,7 @@ export async function readChanged(c: Compared & { automatic?: boolean; quick?: b
   let progress: Progress = { read: 0, of: 0, leftOut: [], warnings: [] }, waiting = 0;
   const soFar = () => { waiting = 0; if (!signal.aborted) tell({ rows: [...rows.values()], progress, done: false }); };
   try {
-    for await (const line of lines(res.body!)) {
+    for await (const line of c.quick ? (await res.text()).split('\n').filter(Boolean) : lines(res.body!)) {
       const said = JSON.parse(line);
       if (said.error) throw new Error(said.error);
       if (said.kind) {
