@@ -236,6 +236,14 @@ func (w *world) restartIntact(op Op) {
 // awaitRepair ends all faults. Afterwards each line must survive as many losses as a new line does, because it has all
 // its replicas or is in the bucket.
 func (w *world) awaitRepair() {
+	// A member that returns after a hand-over does not know when its peers took the lines. So it takes each of them for
+	// the only holder of some lines, until that peer flushes again.
+	handedOver := func(m *member) bool { return m.process == nil && m.bucketFault != "" }
+	if slices.ContainsFunc(w.members, handedOver) {
+		for _, m := range w.members[:w.cfg.Members] {
+			m.wasAlone = m.wasAlone || !handedOver(m)
+		}
+	}
 	w.settle()
 	w.within(repairWithin, "a repair", func() bool { return w.sumOf(exposedMetric, w.members) == 0 })
 	for _, l := range w.oracle.all {
