@@ -102,6 +102,20 @@ func NewClaims(b objstore.Bucket, self Claimant) *Claims {
 	return &Claims{bucket: b, self: self, key: key, formerKey: string(formerKey)}
 }
 
+// ClaimingClusters returns the labels of the clusters whose claims on a bucket have not ended.
+func ClaimingClusters(ctx context.Context, b objstore.Bucket, now time.Time) (labels []string, err error) {
+	found, _, err := (&Claims{bucket: b}).read(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the claims in %s: %w", b.Name(), err)
+	}
+	for _, claim := range found {
+		if !claim.damaged && claim.Ends().After(now) {
+			labels = append(labels, claim.Cluster)
+		}
+	}
+	return labels, nil
+}
+
 // Resign notes that the ring has elected another member. The claim stays until that member has written its own. That
 // member cannot recognize a claim under a former name, so this member removes it then.
 func (c *Claims) Resign(ctx context.Context) error {

@@ -1,11 +1,13 @@
 package bucketset
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"logstore/pkg/config"
 	"logstore/pkg/config/componentconfig"
@@ -13,6 +15,7 @@ import (
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/objstore/home"
+	"logstore/pkg/retention"
 	"logstore/pkg/ruler"
 	"logstore/pkg/savedqueries"
 )
@@ -150,7 +153,7 @@ func (b *Buckets) State() (*State, error) {
 		KeyPrefix: b.cfg.Compactor.DeleteRequestStoreKeyPrefix,
 		Directory: b.Scratch,
 	}}
-	retention := home.Objects{Name: "retention", Prefix: RetentionPrefix, Fixed: true}
+	schedule := home.Objects{Name: "retention", Prefix: RetentionPrefix, Fixed: true}
 	saved := home.Objects{Name: "saved-queries", Prefix: savedqueries.Prefix}
 	rules := home.Objects{
 		Name:        "rules",
@@ -160,6 +163,11 @@ func (b *Buckets) State() (*State, error) {
 	}
 	alerts := home.Objects{Name: "alerts", Prefix: ruler.StatePrefix}
 
+	indexStores, err := b.openPlaces(at.index)
+	if err != nil {
+		return nil, fmt.Errorf("cannot open the stores of the index: %w", err)
+	}
+
 	s := &State{}
 	for _, kind := range []struct {
 		home   **home.Home
@@ -167,7 +175,7 @@ func (b *Buckets) State() (*State, error) {
 		home.Config
 	}{
 		{&s.Deletes, at.deletes, home.Config{Name: "deletes", Items: requests, Directories: b.directories}},
-		{&s.Retention, at.index, home.Config{Name: retention.Name, Items: retention}},
+		{&s.Retention, at.index, home.Config{Name: schedule.Name, Items: schedule}},
 		{&s.SavedQueries, at.index, home.Config{Name: saved.Name, Items: saved}},
 		{&s.Rules, at.rules, home.Config{Name: rules.Name, Items: rules}},
 		{&s.Alerts, at.alerts, home.Config{Name: alerts.Name, Items: alerts, Transient: true}},
@@ -180,10 +188,24 @@ func (b *Buckets) State() (*State, error) {
 		}
 		kind.Open, kind.Index = b.defined, index.Name()
 		kind.Cluster, kind.Member = b.cfg.Memberlist.Label, b.Member
+		kind.LabelsInUse = func(ctx context.Context) ([]string, error) { return labelsInUse(ctx, indexStores) }
 		*kind.home = home.New(kind.Config, b.logger)
 	}
 	b.state = s
 	return s, nil
+}
+
+// labelsInUse returns the labels of the clusters that have a claim in any of the stores. A renamed cluster removes the
+// claim of its former label.
+func labelsInUse(ctx context.Context, stores []home.Store) (labels []string, err error) {
+	for _, store := range stores {
+		found, err := retention.ClaimingClusters(ctx, store.Bucket, time.Now())
+		if err != nil {
+			return nil, err
+		}
+		labels = append(labels, found...)
+	}
+	return labels, nil
 }
 
 // openPlaces opens the distinct places. It creates no directory but the home, and leaves out those that are missing.

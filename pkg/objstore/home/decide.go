@@ -2,6 +2,7 @@ package home
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -175,7 +176,7 @@ func (s *survey) ownerIsUnknown() error {
 		return nil
 	}
 	f := s.strangers[0]
-	return fmt.Errorf("%s has state that may belong to another cluster (its label is %q)", f.Name(), f.Cluster)
+	return cmp.Or(f.dispute, f.mayBelongTo(f.Cluster))
 }
 
 // itemsHaveNoRecord applies if only another store has items from Loki or an earlier release. They may be the state, or

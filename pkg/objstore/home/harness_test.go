@@ -121,6 +121,8 @@ type member struct {
 	index *server
 	// directory is the store that the configuration calls filesystem, if it is set.
 	directory *server
+	// labelsInUse is the result of Config.LabelsInUse.
+	labelsInUse []string
 	*process
 }
 
@@ -143,6 +145,8 @@ func (m *member) open(stores ...*server) *process {
 	p := &process{}
 	p.writesLeft.Store(1 << 40)
 	cfg := Config{Name: kind.Name, Items: kind, Cluster: m.label, Member: m.name}
+	labels := m.labelsInUse
+	cfg.LabelsInUse = func(context.Context) ([]string, error) { return labels, nil }
 	if m.index != nil {
 		cfg.Index = m.index.name
 	}

@@ -44,6 +44,8 @@ type Config struct {
 
 	// Cluster and Member are the cluster label and the name of this member.
 	Cluster, Member string
+	// LabelsInUse returns the labels of the clusters that use the stores of the index. It may be nil.
+	LabelsInUse func(context.Context) ([]string, error)
 }
 
 // Store is a store that the configuration names.

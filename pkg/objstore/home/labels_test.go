@@ -3,6 +3,8 @@ package home
 import (
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestClusterLabels(t *testing.T) {
@@ -50,4 +52,29 @@ func TestClusterLabels(t *testing.T) {
 		m.settle("old", next)
 		m.requireSettled("a")
 	})
+}
+
+func TestStateStaysWithALabelInUse(t *testing.T) {
+	for from, items := range map[string][]string{"old": {"a"}, "next": nil} {
+		scenario(t, "settled from "+from, func(t *testing.T, prod *member, old, next *server) {
+			prod.restart(old)
+			prod.put("a")
+			staging := newInstallation(t, "staging", false).member("one")
+			staging.labelsInUse = []string{"prod", "staging"}
+			staging.restart(old)
+			staging.restart(next, old)
+			staging.requireDoubt(`its label is "prod"`)
+			staging.requireItems("a")
+			staging.requireReadOnly()
+			_, err := staging.open(next, old).Settle(t.Context(), Choice{}, true)
+			require.ErrorContains(t, err, "-from='old'")
+
+			staging.settle(from, next, old)
+			staging.labelsInUse = nil
+			staging.restart(next, old)
+			staging.requireSettled(items...)
+			prod.put("b")
+			prod.requireSettled("a", "b")
+		})
+	}
 }

@@ -58,7 +58,7 @@ func (c Choice) sources(s *survey) (sources []*finding) {
 			sources = append(sources, f)
 		}
 	}
-	if f := s.source(); len(sources) == 0 && f != s.configured && !c.discards(s, f) {
+	if f := s.source(); len(sources) == 0 && f != s.configured && !f.isDisputed() && !c.discards(s, f) {
 		return []*finding{f}
 	}
 	return sources
@@ -183,6 +183,8 @@ func (h *Home) settle(ctx context.Context, s *survey, sources []*finding) error 
 			if slices.Contains(sources, f) {
 				next.Origin = cmp.Or(h.originOf(ctx, f), next.Origin)
 			}
+		case f.isDisputed():
+			err = h.withdrawLabel(ctx, f)
 		case f == s.index && f.ours:
 			err = h.writeRecord(ctx, f.Bucket, record{ID: next.ID, State: stateElsewhere, To: to.Name()})
 		}

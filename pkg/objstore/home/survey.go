@@ -23,6 +23,8 @@ type finding struct {
 	// items are read only where the record does not say enough. oldCopy is set if they are left from an earlier stay.
 	items   map[string]Item
 	oldCopy bool
+	// dispute says why a home with this cluster's label may belong to another cluster (labels.go).
+	dispute error
 }
 
 // survey has the findings in all stores that may have the state.
@@ -141,6 +143,9 @@ func (h *Home) look(ctx context.Context, store Store) *finding {
 	f.record, f.err = h.readRecord(ctx, store.Bucket)
 	hadNoLabel := store.Private && f.Cluster == "" // A member keeps its directory when it joins a cluster.
 	f.ours = f.State != "" && (f.Cluster == h.cfg.Cluster || f.hadLabel(h.cfg.Cluster) || hadNoLabel)
+	if f.dispute = h.dispute(ctx, f); f.dispute != nil {
+		f.ours = false
+	}
 	return f
 }
 
@@ -194,6 +199,9 @@ func (s *survey) source() *finding {
 	}
 	if len(s.holders) == 1 {
 		return s.holders[0]
+	}
+	if i := slices.IndexFunc(s.strangers, (*finding).isDisputed); i >= 0 && len(s.holders) == 0 {
+		return s.strangers[i] // If the cluster was only renamed, its deleted lines must stay hidden.
 	}
 	return s.configured
 }
