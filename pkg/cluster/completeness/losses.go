@@ -80,6 +80,26 @@ func (l *Ledger) losses(isReplaced func(*ring.Member) bool) (found []loss) {
 	return found
 }
 
+// suspectedCauses returns the causes of the losses that cannot be ruled out for peers that the ring shows as healthy.
+// A replacement is often ready before the failure detector or the register confirms the loss.
+func (l *Ledger) suspectedCauses(mayBeReplaced func(*ring.Member) bool) (causes []string) {
+	l.sync()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id, m := range l.listed {
+		r := l.observed.latest(id)
+		mayShareLines := r != nil && !r.Left && l.mayShareLinesLocked(r)
+		switch {
+		case m.Self || !m.Healthy || !mayShareLines:
+		case l.observed.recordOf(m) == nil:
+			causes = append(causes, StateLostDisk)
+		case mayBeReplaced(m):
+			causes = append(causes, causeReplaced)
+		}
+	}
+	return causes
+}
+
 // isLoss reports whether the replicas of a departure are written off. A member that only the register shows is starting
 // or cut off for as long as it may run.
 func (d departure) isLoss() bool {

@@ -52,6 +52,8 @@ type Repairer struct {
 	lostAt map[string]time.Time
 	// replaced has the processes that did not answer when a member with a new name appeared, and when that was.
 	replaced map[uint64]time.Time
+	// calling is set while noteReplaced waits for answers.
+	calling bool
 }
 
 // repairPause delays the next repair for a member.
@@ -164,6 +166,13 @@ func (r *Repairer) pending() (pending []loss) {
 	return pending
 }
 
+// suspectedCauses returns the causes of the losses that are neither confirmed nor ruled out. They start no flush.
+func (r *Repairer) suspectedCauses() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.ledger.suspectedCauses(func(m *ring.Member) bool { return r.calling || r.isReplacedLocked(m) })
+}
+
 // isReplacedLocked reports whether another member has the address of a dead member, or has joined since its death.
 func (r *Repairer) isReplacedLocked(m *ring.Member) bool {
 	_, replaced := r.replaced[m.Incarnation]
@@ -212,9 +221,13 @@ func (r *Repairer) watchNames(ctx context.Context) {
 // noteReplaced notes which of the earlier members do not answer. It calls them, because a replacement can be quicker
 // than the failure detector.
 func (r *Repairer) noteReplaced(ctx context.Context, earlier []ring.Member) {
+	r.mu.Lock()
+	r.calling = true
+	r.mu.Unlock()
 	answering := r.survivor.Answering(ctx)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.calling = false
 	for _, m := range earlier {
 		isStarting := m.Healthy && m.State < ring.Active
 		if !m.Self && !isStarting && !slices.Contains(answering, m.ID) {
@@ -234,6 +247,10 @@ func (*Repairer) Describe(ch chan<- *prometheus.Desc) { ch <- exposedDesc }
 // Collect implements prometheus.Collector.
 func (r *Repairer) Collect(ch chan<- prometheus.Metric) {
 	exposed := map[string]float64{StateLostDisk: 0, StateRemoved: 0, causeReplaced: 0, causeHandedOver: 0}
+	// Suspicions come first, so that a loss that is confirmed between the two calls is not missed.
+	for _, cause := range r.suspectedCauses() {
+		exposed[cause] = 1
+	}
 	for _, lost := range r.pending() {
 		if !lost.doubtful {
 			exposed[lost.cause] = 1

@@ -23,6 +23,8 @@ type testSurvivor struct {
 	failing atomic.Bool
 	// cutoffs has the different cutoffs of all attempts to flush. The cluster's lock guards it.
 	cutoffs []time.Time
+	// answers has the results of Answering, if it is set. The cluster's lock guards it.
+	answers chan []string
 }
 
 func (s *testSurvivor) FlushBefore(_ context.Context, cutoff time.Time) error {
@@ -33,8 +35,15 @@ func (s *testSurvivor) FlushBefore(_ context.Context, cutoff time.Time) error {
 	return nil
 }
 
-func (s *testSurvivor) Answering(context.Context) (ids []string) {
-	s.c.locked(func() { ids = slices.Collect(maps.Keys(s.c.running)) })
+func (s *testSurvivor) Answering(ctx context.Context) (ids []string) {
+	var answers chan []string
+	s.c.locked(func() { ids, answers = slices.Collect(maps.Keys(s.c.running)), s.answers })
+	if answers != nil {
+		select {
+		case ids = <-answers:
+		case <-ctx.Done():
+		}
+	}
 	return ids
 }
 
@@ -127,7 +136,12 @@ func TestSurvivorFlushesOnceForALoss(t *testing.T) {
 
 func TestSurvivorDoesNotFlushWithoutALoss(t *testing.T) {
 	for name, event := range map[string]func(c *testCluster){
-		"crash":                    func(c *testCluster) { c.kill("b"); pass(time.Minute); c.start("b") },
+		"crash": func(c *testCluster) {
+			c.kill("b")
+			pass(time.Minute)
+			c.start("b")
+			pass(2 * retryPeriod) // Only the next listing shows that the disk is the same.
+		},
 		"clean stop, empty disk":   func(c *testCluster) { c.leave("b"); c.wipe("b"); pass(time.Minute); c.start("b") },
 		"clean stop and new name":  func(c *testCluster) { c.leave("b"); c.start("d") },
 		"partition":                func(c *testCluster) { c.setCut("b", true) },
@@ -184,5 +198,34 @@ func TestHandOverOutlastsAnOutageAndARestart(t *testing.T) {
 		pass(2 * tickPeriod)
 		require.Equal(t, 1, s.flushes())
 		require.Zero(t, c.startSurvivor().flushes())
+	})
+}
+
+// An operator takes the next disk away as soon as the replacement is ready and the metric is 0.
+func TestLinesAreExposedBeforeALossIsConfirmed(t *testing.T) {
+	t.Run("the failure detector is late", func(t *testing.T) {
+		inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+			s := c.startSurvivor()
+			answers := make(chan []string)
+			c.locked(func() { s.answers = answers })
+			c.start("d")
+			pass(2 * time.Second)
+			require.Equal(t, causeReplaced, s.exposed(), "while the call to b hangs")
+			answers <- []string{"a", "c", "d"}
+			pass(time.Second)
+			require.Equal(t, causeReplaced, s.exposed(), "while the ring takes b for healthy")
+
+			pass(2 * tickPeriod)
+			require.Empty(t, s.exposed(), "b was only slow")
+			require.Zero(t, s.flushes())
+		})
+	})
+	t.Run("the record of the new disk is late", func(t *testing.T) {
+		inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+			s := c.startSurvivor()
+			c.setOffline("b", true)
+			c.replaceDisk("b")
+			require.Equal(t, StateLostDisk, s.exposed())
+		})
 	})
 }
