@@ -23,20 +23,17 @@ const backupBucket = "backup"
 // The manual is read before a history changes the working directory.
 var backupManual, errBackupManual = os.ReadFile("../../docs/backup.md")
 
-// savedFirst matches the directories that the manual's script copies before all others.
-var savedFirst = regexp.MustCompile(`(?m)^first="(.*)"$`)
-
-// backupOrder returns the prefixes in the order in which they are copied. A key belongs to the first that it has.
-func (w *world) backupOrder() (prefixes []string) {
+// backupPrefixes returns the directories in a variable of the manual's script.
+func (w *world) backupPrefixes(variable string) (prefixes []string) {
 	w.must(errBackupManual)
-	match := savedFirst.FindSubmatch(backupManual)
+	match := regexp.MustCompile(`(?m)^` + variable + `="(.*)"$`).FindSubmatch(backupManual)
 	if match == nil {
-		w.fail(broken, "docs/backup.md has no line that matches %s", savedFirst)
+		w.fail(broken, "docs/backup.md does not set %s", variable)
 	}
 	for _, directory := range strings.Fields(string(match[1])) {
 		prefixes = append(prefixes, directory+"/")
 	}
-	return append(prefixes, "index/", "")
+	return prefixes
 }
 
 // rehearseBackups draws backups that begin right after a cancellation and a request. Each stalls at another step.
@@ -83,14 +80,16 @@ func (w *world) rehearseBackup(op Op) {
 func (w *world) copyLiveBucket(op Op) {
 	from, to := w.volumesOf(storeS3)[0], objstoretest.NewMemory()
 	w.atRest(func() { w.s3[backupBucket] = to })
-	order := w.backupOrder()
-	for step, prefix := range order {
+	// A key is copied with the first of these prefixes that it has.
+	once := append(w.backupPrefixes("first"), "index/", "")
+	for step, prefix := range slices.Concat(once, w.backupPrefixes("again")) {
 		if step == op.N {
 			time.Sleep(op.Sleep)
 		}
 		w.atRest(func() {
 			for _, key := range w.keysAtRest(from, prefix) {
-				copied := slices.ContainsFunc(order[:step], func(p string) bool { return strings.HasPrefix(key, p) })
+				hasKey := func(p string) bool { return strings.HasPrefix(key, p) }
+				copied := step < len(once) && slices.ContainsFunc(once[:step], hasKey)
 				// The store on the backup has another name, so the manual leaves the placements out.
 				if copied || strings.HasPrefix(key, "__logstore__/placements/") {
 					continue
