@@ -74,6 +74,7 @@ func TestShopIncidentsShowTheirCause(t *testing.T) {
 	for _, c := range []struct{ incident, service, cause string }{
 		{"pool", "payments", "connection pool exhausted"},
 		{"overflow", "catalog", "Maximum call stack size exceeded"},
+		{"disk", "cart", "no space left on device"},
 	} {
 		t.Run(c.incident, func(t *testing.T) {
 			p := harness.NewProcess(t, t.TempDir())

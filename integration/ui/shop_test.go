@@ -14,6 +14,7 @@ func TestUIShop(t *testing.T) {
 	for _, incident := range []struct{ name, service, cause string }{
 		{"pool", "payments", "connection pool exhausted"},
 		{"overflow", "catalog", "Maximum call stack size exceeded"},
+		{"disk", "cart", "no space left on device"},
 	} {
 		t.Run(incident.name, func(t *testing.T) {
 			p := harness.NewProcess(t, t.TempDir())

@@ -1,8 +1,10 @@
 // The cart reserves items, and logs with winston.
+const { appendFile } = require('node:fs/promises');
 const winston = require('winston');
 const { serve } = require('./web.cjs');
 
 const log = winston.createLogger({ transports: [new winston.transports.Console()] });
+const journal = process.env.INCIDENT === 'disk' ? '/dev/full' : '/dev/null';
 
 /**
  * @param {URL} url
@@ -11,6 +13,12 @@ const log = winston.createLogger({ transports: [new winston.transports.Console()
 async function reserve({ searchParams }) {
   const item = { 'order.id': searchParams.get('order'), 'product.id': Number(searchParams.get('product')) };
   const quantity = Number(searchParams.get('quantity'));
+  try {
+    await appendFile(journal, `${JSON.stringify({ ...item, quantity })}\n`);
+  } catch (error) {
+    log.error('could not save the reservation', { ...item, error: error.message, stack: error.stack });
+    return 503;
+  }
   // The SDK's times are whole milliseconds, so this loop makes equal records.
   for (let i = 0; i < quantity; i++) log.info('item reserved', item);
   if (quantity > 5) log.warn('stock is low', item);
