@@ -1,7 +1,7 @@
 // Services that crash in a loop, with the reports of their runtimes. The browser's clock stands at 15:02 UTC yesterday.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { click, nano, newPage, open, push, shot } from './browser.mjs';
+import { click, find, nano, newPage, open, push, shot } from './browser.mjs';
 
 const minute = 60e3;
 const now = (Math.floor(Date.now() / 86400e3) - 1) * 86400e3 + (15 * 60 + 2) * minute;
@@ -53,4 +53,38 @@ test('the count of errors leads to the crashes', async () => {
   await page.locator('.overview').waitFor({ state: 'detached' });
   await page.getByText('assignment to entry in nil map').first().waitFor();
   assert.equal(await page.getByText('cache is warm').count(), 0);
+});
+
+// similarTo opens the newest of some lines, and returns what its panel says about similar ones.
+async function similarTo(service_name, lines) {
+  await push(
+    { service_name },
+    lines.map((line, i) => [nano(now - minute, i), line]),
+  );
+  await open(page, find(`{service_name="${service_name}"}`));
+  await click(page.locator('.row .mark').first());
+  return page.locator('.like p').textContent();
+}
+
+test('a new error says how common its message is', async () => {
+  const failed = (user) => `level=error msg="login failed" error="user ${user} not found"`;
+  const text = await similarTo('login', ['ann', 'bob', 'eve'].map(failed));
+  assert.match(text, /^1 with this error since .*; 3 with this message$/);
+});
+
+test('lines are similar also if they begin or end with fixed text', async () => {
+  assert.match(
+    await similarTo(
+      'begins',
+      [1, 2].map((n) => `ERROR order ${n} failed\n${java}`),
+    ),
+    /^2 since/,
+  );
+  assert.match(
+    await similarTo(
+      'ends',
+      [1, 2].map((n) => `${n} of order ${n} failed`),
+    ),
+    /^2 since/,
+  );
 });

@@ -75,3 +75,12 @@ test('a duration without a unit gets one only from the timestamps', () => {
 test('a request and a step of it count once', () => {
   assert.equal(longest(partsOf([timed('payments', 641, 640), timed('payments', 640, 630)]).parts).took, 640);
 });
+
+test('nested calls that end together show milliseconds by their differences', () => {
+  for (const db of [800, 8950, 30000]) {
+    const lines = [lasting('db', 1, db), lasting('api', 7, db + 40), lasting('gw', 10, db + 50)];
+    assert.deepEqual(drawn(...lines), [`gw 0+${db + 50}`, `-api 7+${db + 40}`, `--db 41+${db}`]);
+  }
+  assert.deepEqual(drawn(lasting('db', 1, 800), lasting('gw', 1, 803)), ['gw 0+803', '-db 3+800']);
+  assert.deepEqual(drawn(lasting('db', 1, 80e3), lasting('gw', 10, 85e3)), ['db 0+0', 'gw 9+0']);
+});

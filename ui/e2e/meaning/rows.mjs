@@ -6,7 +6,7 @@ import { read } from './read.mjs';
 
 const { filterValue, valuesOf } = await source('explore/fields/clicks.ts');
 const { fieldsOf } = await source('explore/fields/fields.ts');
-const { constantIn } = await source('explore/lines/attributes.ts');
+const { compareInStreams } = await source('explore/lines/attributes.ts');
 const { matcher } = await source('explore/lines/matches.ts');
 const { rowOf } = await source('explore/lines/row.ts');
 
@@ -210,11 +210,71 @@ test('an event without a body shows its name and its exception', async () => {
   assert.deepEqual(await row('TypeError: no price', { attributes: thrown }), ['TypeError: no price']);
 });
 
-test('an attribute is constant only if different messages share it', async () => {
+// listed returns the texts of the rows of a query's results.
+function listed(entries, filters = '') {
+  const query = `{a="b"} ${filters}`;
+  const layout = {
+    find: matcher(query),
+    room: Infinity,
+    target: 0,
+    shown: [],
+    inStream: compareInStreams(entries, query),
+  };
+  return entries.map((one) =>
+    rowOf(one, layout)
+      .lines.map((line) => line.map((p) => p.text).join(''))
+      .join('\n'),
+  );
+}
+
+test('an attribute is constant only if different messages share it, and no filter chose them', async () => {
   const failed = [
-    await entry('order 1 failed', { team: 'shop', db: 'b' }),
-    await entry('order 2 failed', { team: 'shop', db: 'b' }),
+    await entry('order 1 failed', { crew: 'shop', db: 'b' }),
+    await entry('order 2 failed', { crew: 'shop', db: 'b' }),
   ];
-  assert.deepEqual(constantIn(failed)(failed[0]), []);
-  assert.deepEqual(constantIn([...failed, await entry('paid', { team: 'shop', db: 'a' })])(failed[0]), ['team']);
+  const all = [...failed, await entry('paid', { crew: 'shop', db: 'a' })];
+  assert.equal(listed(failed)[0], 'order 1 failed crew shop db b');
+  for (const stages of ['', '| json']) assert.equal(listed(all, stages)[0], 'order 1 failed db b');
+  for (const filter of ['!= "INFO"', '| detected_level="error"']) {
+    assert.equal(listed(all, filter)[0], 'order 1 failed db b crew shop');
+  }
+});
+
+test('a row ends with who wrote it, if that varies within the stream', async () => {
+  const entries = [];
+  for (const [i, stream] of ['stdout', 'stderr'].entries()) {
+    const varying = { k8s_pod_name: `web-${i}`, observed_timestamp: `${i}`, event_name: `miss${i}`, stream };
+    entries.push(await entry('', { ...resource, ...varying, user: 'ann' }));
+  }
+  assert.deepEqual(listed(entries), ['miss0 user ann k8s_pod_name web-0', 'miss1 user ann k8s_pod_name web-1']);
+});
+
+test('a row does not repeat the request that its message names', async () => {
+  const fields = { method: 'GET', path: '/api/users', status: 200, duration_ms: 12, bytes: 200 };
+  for (const [msg, added] of [
+    ['GET /api/users 200 12ms', ''],
+    ['GET /api/users', ' 200 12 ms'],
+    ['found 200 users', ' GET /api/users 200 12 ms'],
+  ]) {
+    assert.deepEqual(await row(JSON.stringify({ msg, ...fields })), [`${msg}${added} bytes 200`]);
+  }
+});
+
+test("a CSV file has the record's attributes, then the resource, and no bookkeeping", async () => {
+  const { rowsOf } = await source('explore/lines/download.ts');
+  const record = await entry('paid', { ...resource, severity_text: 'INFO', flags: '1', user: 'ann' });
+  assert.deepEqual(rowsOf('csv', [record], []).match(/\w+(?==)/g), ['user', 'host_name', 'process_executable_path']);
+});
+
+test('an entry from a member that sends no meaning shows its whole line', async () => {
+  for (const [line, want = line] of [
+    ['cannot write err="disk full"'],
+    ['{"msg":"failed","err":"disk full","status":500}', ' msg failed err disk full status 500'],
+    ['msg=served method=GET path=/a took=7ms', ' msg served method GET path /a took 7ms'],
+    ['TypeError: no price\n    at total (cart.js:1:2)'],
+    [''],
+  ]) {
+    const sent = await entry(line);
+    assert.deepEqual(listed([{ ...sent, meta: { ...sent.meta, meaning: undefined } }]), [want]);
+  }
 });

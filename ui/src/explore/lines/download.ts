@@ -4,7 +4,7 @@ import { escaped } from '../../text';
 import { localNs } from '../../time';
 import { zone } from '../../zone';
 import { plain } from './ansi';
-import { attributesOf } from './attributes';
+import { ownFirst } from './attributes';
 import { csvCell } from './csv.mjs';
 import { valueOf } from '../fields/fields';
 
@@ -17,7 +17,7 @@ const forms = {
   csv: {
     type: 'text/csv',
     // Spreadsheets read a time without a zone. The header names the zone.
-    text: (all: Entry[], columns: string[]) => all.map((e) => [localNs(e.ts), ...columns.map((c) => plain(valueOf(e, c))), plain(e.line), pairs(Object.entries(e.labels)), pairs(attributesOf(e))].map(csvCell).join(',')),
+    text: (all: Entry[], columns: string[]) => all.map((e) => [localNs(e.ts), ...columns.map((c) => plain(valueOf(e, c))), plain(e.line), pairs(Object.entries(e.labels)), pairs(ownFirst(e))].map(csvCell).join(',')),
   },
 };
 

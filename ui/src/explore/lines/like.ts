@@ -29,7 +29,9 @@ export function likeStage(e: Entry): string {
   const fixed = parts.filter((p) => p.trim().length > 1);
   if (!fixed.length) return `|= ${quote(text)}`;
   if (parts.length === 1 && text.length < longest) return `|= ${quote(text)}`;
-  return fixed.length === 1 ? `|= ${quote(fixed[0].trim())}` : `|> ${quote(`<_>${fixed.map((p) => p.trim()).join('<_>')}<_>`)}`;
+  // A wildcard matches one character at least.
+  const before = e.line.startsWith(fixed[0].trim()) ? '' : '<_>', after = e.line.endsWith(fixed.at(-1)!.trim()) ? '' : '<_>';
+  return fixed.length === 1 ? `|= ${quote(fixed[0].trim())}` : `|> ${quote(before + fixed.map((p) => p.trim()).join('<_>') + after)}`;
 }
 
 export const serviceLabelOf = (l: Labels) => services.find((s) => l[s]) ?? Object.keys(l)[0];
@@ -40,9 +42,9 @@ export const whoOf = (e: Entry) => e.labels[serviceLabelOf(e.labels)] ?? '';
 export const ownSelector = (e: Entry) => `{${serviceLabelOf(e.labels)}=${quote(whoOf(e))}}`;
 
 // likeQuery finds the lines like one. What is an error is like errors only, and only like those with the same cause.
-export function likeQuery(e: Entry): string {
+export function likeQuery(e: Entry, sameError = meaningOf(e).same_error): string {
   const level = e.meta.structuredMetadata?.detected_level ?? '';
-  const stages = [e.line.trim() && likeStage(e), meaningOf(e).same_error, isBad(toLevel(level)) && `| detected_level=${quote(level)}`];
+  const stages = [e.line.trim() && likeStage(e), sameError, isBad(toLevel(level)) && `| detected_level=${quote(level)}`];
   return [ownSelector(e), ...stages].filter(Boolean).join(' ');
 }
 

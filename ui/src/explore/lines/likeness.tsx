@@ -11,20 +11,21 @@ import { likeQuery } from './like';
 const day = 86400e3;
 
 // loadLikeness counts the lines of a query over time. first is the line to go to: the first line if the day
-// before had none, else the first line of their rise, if they rose.
-async function loadLikeness(query: string, start: number, end: number, signal: AbortSignal) {
+// before had none, else the first line of their rise, if they rose. anyError selects the same message with any error.
+async function loadLikeness(query: string, anyError: string, start: number, end: number, signal: AbortSignal) {
   const step = niceStep(end - start, 72);
   const oneLine = async (from: number, to: number, direction: string) =>
     (await queryRange({ query, start: from, end: to, limit: 1, direction }, 'Source=ui', signal)).entries.at(0);
-  const counted = (ms: number) => `sum(count_over_time(${query} [${ms}ms] offset 1ns))`;
+  const counted = (ms: number, lines = query) => `sum(count_over_time(${lines} [${ms}ms] offset 1ns))`;
   type Answer = { data: { result: (Series & { value?: [number, string] })[] } };
   const ask = (path: string, params: Record<string, string | number>) =>
     json<Answer>(`/loki/api/v1/${path}`, params, signal, 'Source=ui').then((answer) => answer.data.result[0]);
-  const [steps, total, oldest, earlier] = await Promise.all([
+  const [steps, total, oldest, earlier, wider] = await Promise.all([
     ask('query_range', { query: counted(step), start: ns(start + step), end: ns(end + step), step: step / 1e3 }),
     ask('query', { query: counted(end - start), time: ns(end) }),
     oneLine(start, end, 'forward'),
     oneLine(start - day, start, 'backward'),
+    anyError === query ? undefined : ask('query', { query: counted(end - start, anyError), time: ns(end) }),
   ]);
   const course = new Array<number>(Math.ceil((end - start) / step)).fill(0);
   for (const [t, lines] of steps?.values ?? []) {
@@ -34,7 +35,8 @@ async function loadLikeness(query: string, start: number, end: number, signal: A
   const bars = course.map((error, i) => ({ start: start + i * step, end: start + (i + 1) * step, counts: { error } }));
   const rose = earlier ? rise(bars)?.onset : undefined;
   const first = earlier ? rose && (await oneLine(rose, end, 'forward')) : oldest;
-  return { course, lines: Number(total?.value?.[1] ?? 0), oldest, earlier, first };
+  const [lines, withMessage] = [total, wider].map((answer) => Number(answer?.value?.[1] ?? 0));
+  return { course, lines, withMessage, oldest, earlier, first };
 }
 
 const colours: Record<string, 'e' | 'w'> = { error: 'e', critical: 'e', warn: 'w' };
@@ -50,12 +52,15 @@ interface Props {
 // Likeness counts the lines like one, and leads to their beginning.
 export function Likeness({ entry, start, end, goTo, widen }: Props) {
   const query = likeQuery(entry);
+  // The text of a routine error may be new for a name in it alone.
+  const anyError = entry.line.trim() ? likeQuery(entry, '') : query;
   const { data, error } = useLoad(
-    async (signal) => ({ query, ...(await loadLikeness(query, start, end, signal)) }),
+    async (signal) => ({ query, ...(await loadLikeness(query, anyError, start, end, signal)) }),
     [query, start, end],
   );
   const found = data?.query === query ? data : undefined;
   if (error || (found && !found.oldest)) return null;
+  const hasOtherErrors = found && found.withMessage > found.lines;
   const clock = ({ ts }: Entry) => local(nsToMs(ts)).slice(nsToMs(ts) < end - day ? 5 : 11);
   return (
     <section class="like" aria-label="Similar lines">
@@ -63,10 +68,11 @@ export function Likeness({ entry, start, end, goTo, widen }: Props) {
         <h3>Similar lines</h3>
         {found ? (
           <p title={query}>
-            <b>{count(Math.max(1, found.lines))}</b>{' '}
+            <b>{count(Math.max(1, found.lines))}</b> {hasOtherErrors && 'with this error '}
             {found.earlier
               ? `in this range, also seen earlier${found.first ? `; rising since ${clock(found.first)}` : ''}`
               : `since ${clock(found.oldest!)}, none in the previous 24 hours`}
+            {hasOtherErrors && `; ${count(found.withMessage)} with this message`}
           </p>
         ) : (
           <i class="skeleton" />

@@ -7,7 +7,7 @@ import { localNs } from '../../time';
 import { useZone } from '../../zone';
 import services from '../../servicelabels.json';
 import { conversion } from '../fields/clicks';
-import { constantIn } from './attributes';
+import { compareInStreams } from './attributes';
 import { columnsOf, moved, useWidths, type Column } from './columns';
 import { namesOf, valueOf } from '../fields/fields';
 import { LogRow, type Look } from './logrow';
@@ -69,12 +69,12 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   // The padding of a row and the scroll bar take 36 pixels. The text of a narrow row has two lines.
   const room = wrap ? Infinity : Math.max(16, Math.floor((small ? 2 * (width - 36) : sizes.reduce((left, w) => left - w - 12, width - 36)) / character));
   const target = useMemo(() => Math.max(0, ...entries.slice(0, looked).map((e) => requestIn(e.line, e)?.target.length ?? 0)), [entries]);
-  const constant = useMemo(() => constantIn(entries), [entries]);
+  const inStream = useMemo(() => compareInStreams(entries, query), [entries, query]);
   const look: Look = useMemo(() => ({
-    wrap, time, date, who: whoShown, columns: cols, find, room, shown: [who, ...columns], constant,
+    wrap, time, date, who: whoShown, columns: cols, find, room, shown: [who, ...columns], inStream,
     // Behind the path there is room for the duration and the client's address.
     target: wrap || small ? 0 : Math.min(target, 48, Math.max(20, room - 35)),
-  }), [wrap, time, date, who, cols, find, room, small, target, zone, constant]);
+  }), [wrap, time, date, who, cols, find, room, small, target, zone, inStream]);
 
   // Rows are drawn anew only if something in them changed, and not whenever the page around them did.
   const latest = useRef(show);

@@ -41,23 +41,28 @@ export function requestIn(text: string, entry: Entry): Request | null {
 }
 
 // requestInFields returns the parts of a request that fields or attributes have, and the names of these fields. Parts
-// that have a column are left out. A lone part, or a duration without a unit, needs its name and so stays a field.
-export function requestInFields(entry: Entry, columns: string[]) {
+// that have a column are left out, as are those in a message that names the path. A lone part, or a duration without
+// a unit, needs its name and so stays a field.
+export function requestInFields(entry: Entry, columns: string[], message = '') {
   const { request, duration } = meaningOf(entry);
   const rest = saidBy(entry)?.rest ?? [];
-  const fields = rest.filter(([name]) => request?.fields?.includes(name));
   const { method = '', path = '', status = '' } = request ?? {};
+  const words = message.split(/[\s"(),]+/);
+  const namesPath = path !== '' && words.some((word) => word.split('?')[0] === path);
+  const inMessage = (value: string) => namesPath && words.includes(value.replace(' ', ''));
+  const isRepeated = (value: string) => (value === method || value === path) && inMessage(value);
+  const fields = rest.filter(([name, value]) => request?.fields?.includes(name) || isRepeated(value));
   if (!fields.length || [method, path, status].filter(Boolean).length < 2) return;
 
   const withQuery = path && rest.find(([, value]) => value.startsWith(`${path}?`));
   if (withQuery) fields.push(withQuery);
   const target = withQuery ? withQuery[1] : path;
   const inColumns = fields.filter(([name]) => columns.includes(name)).map(([, value]) => value);
-  const part = (value: string) => (inColumns.includes(value) ? '' : plain(value));
+  const part = (value: string) => (inColumns.includes(value) || inMessage(value) ? '' : plain(value));
   const timed = rest.find(([name]) => name === duration?.field && !columns.includes(name));
   const took = timed && duration?.seconds !== undefined ? seconds(duration.seconds) : '';
   return {
-    parts: { method: part(method), target: part(target), status: part(String(status)), took },
+    parts: { method: part(method), target: part(target), status: part(String(status)), took: part(took) },
     fields: [...fields, ...(timed && took ? [timed] : [])].map(([name]) => name),
   };
 }

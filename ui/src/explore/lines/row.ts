@@ -5,7 +5,7 @@ import type { Entry } from '../../api';
 import { levelOf } from '../../level';
 import { count, seconds } from '../../units';
 import { plain, type Span, spans } from './ansi';
-import { attributesOf, type Constant } from './attributes';
+import { attributesOf, type InStream } from './attributes';
 import { excerpt, type Piece, type Shown } from './excerpt';
 import { fold } from './fold';
 import { headerOf } from './header';
@@ -21,7 +21,7 @@ export interface Layout {
   target: number;
   // shown are the names that have columns.
   shown: string[];
-  constant?: Constant;
+  inStream?: InStream;
 }
 
 // traceback is how Python announces its frames.
@@ -47,15 +47,19 @@ function requestPieces({ status, method, target, duration, client, rest }: Reque
   ];
 }
 
-// fieldPieces writes the fields of an entry with their names. Those that are hidden, or that only the details have, come
+// fieldPieces writes the fields of an entry with their names. Those that are hidden or only in the details come
 // back if the query matched them and the row has their value nowhere else.
-function fieldPieces(entry: Entry, hidden: string[], drawn: Piece[], { find, room }: Layout): Piece[] {
+function fieldPieces(entry: Entry, elsewhere: string[], drawn: Piece[], { find, room, inStream }: Layout): Piece[] {
+  const { constant = [], last = [] } = inStream?.(entry) ?? {};
+  const hidden = [...elsewhere, ...constant];
   const fields = saidBy(entry)?.rest ?? [];
   const details: typeof fields = attributesOf(entry).filter(([name]) => !fields.some(([other]) => other === name));
   const unseen = find.terms.filter((term) => !term.passive && !drawn.some((p) => term(p.text).length));
   const onlyInDetails = unseen.filter((term) => !fields.some(([, value]) => term(value).length));
   const matched = onlyInDetails.flatMap((term) => details.filter(([, value]) => term(value).length).slice(0, 1));
-  return [...fields, ...new Set(matched)].flatMap(([name, value, label = name]) => {
+  const all = [...new Set([...fields, ...matched, ...details.filter(([name]) => last.includes(name))])];
+  all.sort(([a], [b]) => last.indexOf(a) - last.indexOf(b));
+  return all.flatMap(([name, value, label = name]) => {
     if (hidden.includes(name) && !unseen.some((term) => term(plain(value)).length)) return [];
     const shown = room < Infinity ? plain(value).replace(/\s*\n\s*/g, ' ') : plain(value);
     const failed = /status(_?code)?$/i.test(name) && /^[45]\d\d$/.test(shown);
@@ -159,7 +163,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   if (!text && lines.length > 1) lines.shift();
 
   const [first] = lines;
-  const served = request ? undefined : requestInFields(entry, layout.shown);
+  const served = request ? undefined : requestInFields(entry, layout.shown, visible[0]);
   for (const [part, value] of Object.entries(served?.parts ?? {})) {
     if (value) first.push(piece(' '), piece(value, part === 'status' ? statusKind(value) : ''));
   }
@@ -170,7 +174,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   if (said?.rest.some(([name]) => name === cause?.name)) first.push(...causePieces);
   if (source && !request) first.push(piece(` ${source}`, 'i'));
   const elsewhere = [...layout.shown, ...thrownIn, ...(served?.fields ?? []), ...(cause ? [cause.name] : [])];
-  first.push(...fieldPieces(entry, [...elsewhere, ...(layout.constant?.(entry) ?? [])], lines.flat(), layout));
+  first.push(...fieldPieces(entry, elsewhere, lines.flat(), layout));
   const terms = find.terms.map((term) => withoutHeader(term, raw.text, start));
   first.push(...matchesLeftOut(plain(entry.line), lines.flat(), terms));
 

@@ -24,6 +24,18 @@ const manyNanoseconds = 1e8;
 const within = (factor: number, a: number, b: number) => a <= b * factor && b <= a * factor;
 const numberOf = (line: Timed) => Number(line.duration?.value);
 
+// waitedInMilliseconds tells whether a line's work closely surrounds the next longest, if both are in milliseconds. A
+// slow call and its callers end almost together, so only the difference of their numbers can be checked.
+function waitedInMilliseconds(line: Timed, lines: Timed[]): boolean {
+  const [inner] = lines
+    .filter((other) => other.duration?.seconds === undefined && other.at <= line.at && numberOf(other) < numberOf(line))
+    .sort((a, b) => numberOf(b) - numberOf(a));
+  if (!inner) return false;
+  const longer = numberOf(line) - numberOf(inner);
+  const later = line.at - inner.at || millisecond; // Many clocks have whole milliseconds.
+  return longer * slack >= later && longer <= later * sameMagnitude;
+}
+
 // unitOf returns the unit of a line's number, or NaN. took has the durations that are known so far.
 function unitOf(line: Timed, lines: Timed[], took: number[]): number {
   const value = numberOf(line);
@@ -32,15 +44,18 @@ function unitOf(line: Timed, lines: Timed[], took: number[]): number {
   const length = Math.max(...lines.map(({ at }) => at)) - start;
   const elapsed = line.at - start;
 
+  // Work cannot begin before its caller's.
+  const later = new Set(lines.filter(({ at, who }) => at > line.at && who !== line.who).map(({ who }) => who));
+  const hasCaller = lines.some(({ who }, i) => later.has(who) && starts[i] < line.at);
+  const fits = (unit: number) => !hasCaller || value * unit <= elapsed * slack + millisecond;
+  if (fits(millisecond) && waitedInMilliseconds(line, lines)) return millisecond;
+
   // Work that began with the trace shows its unit. A small whole number would often do so by chance.
   const precise = value >= 100 || !Number.isInteger(value);
   const exact = [nanosecond, microsecond, millisecond, second].find((unit) => within(slack, value * unit, elapsed));
   if (exact && precise) return exact;
 
-  // Most loggers write milliseconds, and Go writes nanoseconds. Work cannot begin before its caller's.
-  const later = new Set(lines.filter(({ at, who }) => at > line.at && who !== line.who).map(({ who }) => who));
-  const hasCaller = lines.some(({ who }, i) => later.has(who) && starts[i] < line.at);
-  const fits = (unit: number) => !hasCaller || value * unit <= elapsed * slack + millisecond;
+  // Most loggers write milliseconds, and Go writes nanoseconds.
   const plausible = (unit: number) => fits(unit) && within(sameMagnitude, value * unit, length);
   if (value >= 1 && plausible(millisecond)) return millisecond;
   const tooLongOtherwise = value >= manyNanoseconds || !fits(microsecond);

@@ -35,6 +35,7 @@ export function TraceView({ id, entries, cut, current, show, back, run }: Props)
   const lines = most?.parts.length ?? 0, untimed = [...most?.untimed ?? []].join(', ');
   const services = new Set(parts.map((p) => p.who)).size, coarse = [...new Set(parts.filter((p) => p.coarse).map((p) => p.who))].join(', ');
   const inferred = [...new Set(parts.filter((p) => p.took && meaningOf(p.entry).duration?.seconds === undefined).map((p) => p.who))].join(', ');
+  const unknown = [...new Set(parts.filter((p) => !p.took && Number(meaningOf(p.entry).duration?.value) > 0).map((p) => p.who))].join(', ');
   return (
     <section class="trace scroll" aria-label="Trace">
       <header><button class="b quiet icon" aria-label="Back to results" title="Back (Esc)" onClick={back}><Icon name="arrow-left" /></button><h2>Trace</h2><code class="cut">{id}</code>
@@ -57,6 +58,7 @@ export function TraceView({ id, entries, cut, current, show, back, run }: Props)
       </ol>
       {coarse && parts.length > 1 && <p class="estimate quiet">≈ Timestamps from {coarse} have whole seconds only, so these start times are estimated from the other lines. Durations are as logged.</p>}
       {inferred && <p class="estimate quiet">Durations from {inferred} were logged without a unit. It is inferred from the timestamps.</p>}
+      {unknown && <p class="estimate quiet">Durations from {unknown} have no unit and are not drawn, so the trace may have taken longer.</p>}
       {!cut && most && most.took > 0 && parts.length > 1 && (
         <p class="found"><Icon name="timer" /><span>{untimed ? <>{seconds(most.took / 1e3)} were spent in <b>{untimed}</b> or {most.who}. Lines from {untimed} have no duration{parts.some((p) => most.untimed.has(p.who) && meaningOf(p.entry).duration) && ' with a unit'}.</>
           : <>Most time was spent in <b>{most.who}</b>: {seconds(most.took / 1e3)} in {lines === 1 ? '1 line' : `${lines} lines`}.</>}</span>
