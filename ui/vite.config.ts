@@ -9,7 +9,7 @@ const early: Plugin = { name: 'early', transformIndexHtml: { order: 'post', hand
 // Several parts of the page share these small modules. As files of their own they would hardly compress.
 const shared = [
   'links', 'servicelabels', 'alerts/status', 'usage/report', 'saved/(copy|export|rulestore|testalert)', 'explore/services',
-  'explore/editor/previews', 'explore/charts/(title|figures)', 'explore/fields/(clicks|fieldpick)', 'explore/lines/linepanel',
+  'explore/editor/previews', 'explore/charts/(title|figures)', 'explore/fields/(clicks|fieldpick)', 'explore/lines/(download|linepanel|values)',
 ];
 
 // The built files lie where the Go package ui embeds them. Names carry no hash, so that a rebuild of the same source
