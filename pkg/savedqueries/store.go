@@ -125,14 +125,16 @@ func (s *Store) Delete(ctx context.Context, tenant, name string) error {
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	key := keyOf(tenant, name)
 	_, err := s.bucket.Stat(ctx, key)
-	if errors.Is(err, objstore.ErrNotFound) {
-		return ErrNotFound
-	}
-	if err == nil {
+	absent := errors.Is(err, objstore.ErrNotFound)
+	if err == nil || absent {
+		// While the home of the queries is in doubt, an absent one may be in another store. Only a write says so.
 		err = s.bucket.Delete(ctx, key)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot delete the saved query: %w", err)
+	}
+	if absent {
+		return ErrNotFound
 	}
 	return nil
 }
