@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/objstore/home"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -172,8 +173,18 @@ func (r *Ruler) DeleteGroup(ctx context.Context, tenant, namespace, group string
 	if !r.Writable() {
 		return readOnly("DeleteRuleGroup unsupported in rule local store")
 	}
-	_, err := r.delete(ctx, tenant, namespace, func(e storedGroup) bool { return e.group.Name == group })
-	return err
+	n, err := r.delete(ctx, tenant, namespace, func(e storedGroup) bool { return e.group.Name == group })
+	if n > 0 || err != nil {
+		return err
+	}
+
+	// While the home of the rules is in doubt, an absent group may be in another store. Only a write says so.
+	r.storeMu.Lock()
+	defer r.storeMu.Unlock()
+	if err := r.deps.Store.objects.delete(ctx, tenant, namespace, group); errors.Is(err, home.ErrUnsettled) {
+		return fmt.Errorf("cannot remove the rule group: %w", err)
+	}
+	return nil
 }
 
 // DeleteNamespace removes all groups of a namespace.
