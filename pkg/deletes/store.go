@@ -485,7 +485,10 @@ func (s *Store) KnownFilters(tenant string) Filters {
 	if s.limits.For(tenant).DeletionMode == limits.DeletionDisabled {
 		return Filters{}
 	}
-	f := Filters{now: s.now(), Unread: s.mayLackRequestsLocked() || s.remote.isMissing(tenant)}
+	f := Filters{now: s.now(), Unread: s.mayLackRequestsLocked()}
+	if !f.Unread && s.remote.isMissing(tenant) {
+		f.Unread, f.Unshared = true, true
+	}
 	if v := s.views[tenant]; v != nil {
 		f.waiting, f.replaced = v.waiting, v.replaced
 		f.emptied = v.emptied

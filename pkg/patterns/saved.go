@@ -122,8 +122,11 @@ func (s *Service) Saved(ctx context.Context, matchers []*labels.Matcher, from, t
 	}
 
 	for _, id := range ids {
-		if s.deps.Deletes != nil && s.deps.Deletes.Filters(id).Unread {
-			return nil, nil // An unknown request may hide any line.
+		if s.deps.Deletes != nil {
+			// Separate directories are no passing outage. Such a member answers as it does for lines: with a warning.
+			if f := s.deps.Deletes.Filters(id); f.Unread && !f.Unshared {
+				return nil, nil // An unknown request may hide any line.
+			}
 		}
 		s.forgetDeleted(id)
 	}
