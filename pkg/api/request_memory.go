@@ -51,7 +51,7 @@ func (a *API) serveWithMatchers(w http.ResponseWriter, r *http.Request, h handle
 		texts = append(texts, r.Form[name]...)
 	}
 	bytes := syntax.MatcherBytes(texts...)
-	if bytes == 0 {
+	if bytes == 0 || a.deps.Memory == nil {
 		return h(w, r)
 	}
 	return a.withDeadlines(func(w http.ResponseWriter, r *http.Request) error {
