@@ -230,7 +230,7 @@ func (in *installation) restoreBucket() {
 	for _, m := range in.members {
 		m.run(curlAsAnn + `-X POST "$LOKI_ADDR/flush?wait=true"`)
 	}
-	in.first.run("set -a\n" + harness.Expand(backUp, packagedBucket, "/mnt/my-logs") + "declare -f copy >~/copy.sh")
+	in.first.run("set -a\n" + harness.Expand(backUp, packagedBucket, "/mnt/my-logs") + "declare -f >~/copy.sh")
 	for _, m := range in.members {
 		m.run("systemctl stop logstore; rm -r /var/lib/logstore/*")
 	}
