@@ -14,6 +14,11 @@ async function rowTexts() {
 }
 
 async function everyRowHasTheCause() {
+  // The rows of the previous search stay until the answer has arrived.
+  await page.waitForFunction((text) => {
+    const rows = [...document.querySelectorAll('.row code')];
+    return rows.length > 0 && rows.every((row) => row.textContent.includes(text));
+  }, cause);
   for (const text of await rowTexts()) assert.equal(text.split(cause).length, 2, text);
 }
 
