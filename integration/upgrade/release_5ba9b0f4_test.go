@@ -65,12 +65,16 @@ func last5ba9b0f4(s *store) {
 	s.allLines("mistyped", "web")
 }
 
+// withoutFlushes holds up all flushes of a member that will be killed. A member whose peers are gone flushes within
+// seconds, after which its hints are needless, and a slow newcomer would never get them.
+const withoutFlushes = "LOGSTORE_FAILPOINTS=ingester/sealed=sleep(1h)"
+
 // replayHints starts a new member beside the member whose disk has hints for two streams. The two have no bucket in
 // common, so only the hints can bring lines to the new member.
 func (s *store) replayHints(disk string) {
 	s.t.Helper()
 	redirectAbsentServers(s.t, disk)
-	s.startIn(disk)
+	s.startIn(disk, withoutFlushes)
 	s.metrics("streams with hints", "logstore_distributor_under_replicated_streams")
 	holder := s.Process
 

@@ -64,7 +64,7 @@ func stateD5b5dc58(s *store) {
 func lastD5b5dc58(s *store) {
 	s.stop()
 	s.dir = unpack(s.t, s.release)
-	s.start()
+	s.start(withoutFlushes)
 	first, join := s.Process, "JOIN="+s.gossip
 	original, dir := unpack(s.t, s.release), s.t.TempDir()
 	for _, name := range []string{"config.yaml", "overrides.yaml", "users.yaml"} {
