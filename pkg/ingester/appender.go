@@ -18,8 +18,6 @@ import (
 type appender struct {
 	cfg     *Config
 	periods schema.Periods
-	// hasLogs is set if chunks must note the segments that they need.
-	hasLogs bool
 
 	lifecycle *lifecycle
 	streams   *streamMap
@@ -31,7 +29,7 @@ type appender struct {
 	log       *slog.Logger
 }
 
-// appendBatchLocked appends a batch to the open chunk of a stream for its timestamps.
+// appendBatchLocked appends a batch to the open chunk of a stream for its timestamps. seg is 0 without logs.
 func (a *appender) appendBatchLocked(
 	s *stream, id uint64, r entryBatch, data []byte, seg uint64, now int64, pairs *[]model.Pair,
 ) {
@@ -48,10 +46,10 @@ func (a *appender) appendBatchLocked(
 		if p.b == nil {
 			a.promoteLocked(p, pairs)
 		}
-		if p.replayed {
+		if p.position.replayed {
 			// New entries must not be in the same block as those that are in a checkpoint already.
 			a.sealer.cutLocked(p)
-			p.checkpointed, p.replayed = p.b.Blocks(), false
+			p.position.endReplay(p.b.Blocks())
 		}
 		a.beforeBatchLocked(p, r.Kind())
 		if err := appendBatch(p.b, r.Kind(), data, pairs); err != nil {
@@ -61,13 +59,7 @@ func (a *appender) appendBatchLocked(
 			return
 		}
 	}
-	p.seqs.add(r.seq)
-	if a.hasLogs {
-		p.fresh.add(r.seq)
-		if p.segment == 0 || seg < p.segment {
-			p.segment = seg
-		}
-	}
+	p.position.append(r.seq, seg)
 	p.countBatchLocked(&r, data, pairs)
 	p.first, p.last = min(p.first, r.Oldest), max(p.last, r.Newest)
 	p.size += len(data)

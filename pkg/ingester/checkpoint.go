@@ -12,9 +12,10 @@ import (
 // checkpoint writes pages and checkpoints of all chunks with entries that are only in data segments below seg.
 func (t *walTruncator) checkpoint(ctx context.Context, seg uint64) {
 	begin := time.Now()
+	isDue := func(p *memChunk) bool { return p.position.hasFreshBefore(seg) }
 	var chunks []*memChunk
 	t.streams.eachChunk(func(p *memChunk) {
-		if p.state != chunkIndexed && p.segment != 0 && p.segment < seg {
+		if p.state != chunkIndexed && isDue(p) {
 			chunks = append(chunks, p)
 		}
 	})
@@ -23,7 +24,7 @@ func (t *walTruncator) checkpoint(ctx context.Context, seg uint64) {
 	}
 	t.metrics.checkpoints.Inc()
 	before := t.logs.checkpoints.Stats().Bytes
-	if err := t.spiller.spillChunks(ctx, func(p *memChunk) bool { return p.segment != 0 && p.segment < seg }); err != nil {
+	if err := t.spiller.spillChunks(ctx, isDue); err != nil {
 		t.metrics.checkpointFailures.Inc()
 		return
 	}
@@ -47,7 +48,7 @@ func (t *walTruncator) checkpoint(ctx context.Context, seg uint64) {
 func (t *walTruncator) writeCheckpoint(p *memChunk) error {
 	s := p.stream
 	s.mu.Lock()
-	if p.state == chunkIndexed || len(p.fresh) == 0 || p.b == nil || p.checkpointing != 0 {
+	if p.state == chunkIndexed || !p.position.hasFresh() || p.b == nil || p.position.isCheckpointing() {
 		s.mu.Unlock()
 		return nil
 	}
@@ -56,8 +57,8 @@ func (t *walTruncator) writeCheckpoint(p *memChunk) error {
 		p.sealing++
 		p.rawBytes += raw.Bytes()
 	}
-	seqs, from, to := p.fresh, p.checkpointed, p.b.Blocks()
-	p.fresh, p.checkpointing, p.segment = nil, p.segment, 0
+	from, to := p.position.checkpointedBlocks, p.b.Blocks()
+	seqs := p.position.beginCheckpoint()
 	s.mu.Unlock()
 	if cut {
 		t.sealer.seal(sealJob{p: p, index: index, raw: raw})
@@ -66,19 +67,12 @@ func (t *walTruncator) writeCheckpoint(p *memChunk) error {
 	seg, err := t.logBlockRange(p, seqs, from, to)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	defer func() { p.checkpointing = 0 }()
-	switch {
-	case p.state == chunkIndexed:
-	case err != nil:
-		p.fresh.union(seqs)
-		p.segment = lowest(p.segment, p.checkpointing)
-	default:
-		p.checkpointed = to
-		if p.checkpoint == 0 {
-			p.checkpoint = seg
-		}
+	if err != nil {
+		p.position.failCheckpoint(seqs)
+		return err
 	}
-	return err
+	p.position.completeCheckpoint(seg, to)
+	return nil
 }
 
 func (t *walTruncator) logBlockRange(p *memChunk, seqs seqSet, from, to int) (uint64, error) {
@@ -109,7 +103,7 @@ func (t *walTruncator) flushOldCheckpoints() {
 	}
 	middle := t.logs.checkpoints.Oldest() + (t.logs.checkpoints.Segment()-t.logs.checkpoints.Oldest())/2
 	t.streams.eachChunk(func(p *memChunk) {
-		if p.state == chunkOpen && p.checkpoint != 0 && p.checkpoint <= middle {
+		if p.state == chunkOpen && isBelow(p.position.oldestCheckpoint(), middle+1) {
 			t.sealer.closeChunkLocked(p, reasonWAL)
 		}
 	})

@@ -47,6 +47,7 @@
 // A replay reads marks, parts and data in this order. It applies each sequence number of a stream once (deduplication).
 // So no entry is lost or duplicated, whenever the process crashed. This depends on three invariants: a batch is in
 // exactly one chunk, checkpoints and pages have whole batches, and a flush is logged by the numbers of whole batches.
+// Each chunk knows the segments that it needs (log_position.go).
 //
 // # Pushes
 //

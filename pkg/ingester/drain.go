@@ -65,10 +65,7 @@ func (t *walTruncator) beginRequestedDrain(r drainRequest) {
 
 // waitsForLocked reports whether a chunk keeps a segment that the drain is to remove.
 func (d *drain) waitsForLocked(p *memChunk) bool {
-	data := p.oldestSegmentLocked()
-	keepsData := data != 0 && data < d.data
-	keepsParts := p.checkpoint != 0 && p.checkpoint < d.parts
-	return keepsData || keepsParts
+	return isBelow(p.position.oldestData(), d.data) || isBelow(p.position.oldestCheckpoint(), d.parts)
 }
 
 // continueDrain begins a drain if one is due, and closes the chunks that the running drain waits for. That is repeated

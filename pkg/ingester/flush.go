@@ -209,8 +209,7 @@ func (f *flusher) indexed(batch []*memChunk) {
 		f.streams.unflushedChunks.Add(-1)
 		f.flushes.outstanding.Add(-1)
 		p.state, p.indexed = chunkIndexed, now
-		// Its entries are in the bucket, so it needs no segments of the logs any more.
-		p.segment, p.unlogged, p.checkpoint, p.fresh = 0, 0, 0, nil
+		p.position.flush()
 		if !f.retains(p) {
 			f.memory.unlinkLocked(s, p)
 		}

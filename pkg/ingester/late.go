@@ -39,7 +39,7 @@ func (a *appender) addLateLocked(s *stream, p *memChunk) {
 		}
 		open++
 		// Sequence numbers are the same on all replicas, clocks are not.
-		if oldest == nil || q.seqs.last() < oldest.seqs.last() {
+		if oldest == nil || q.position.seqs.last() < oldest.position.seqs.last() {
 			oldest = q
 		}
 	}
@@ -60,5 +60,5 @@ func (a *appender) keepAsLateLocked(s *stream) {
 // mayBeLateLocked reports whether the open chunk may be one for late entries although newer ones follow it closely: a
 // replay reads pages and checkpoints first, which have the chunks of a stream in any order.
 func (a *appender) mayBeLateLocked(open *memChunk) bool {
-	return open.checkpoint != 0 && a.lifecycle.state() == Starting
+	return open.position.oldestCheckpoint() != 0 && a.lifecycle.state() == Starting
 }

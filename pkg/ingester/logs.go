@@ -214,7 +214,7 @@ func (l *logs) logFlushed(batch []*memChunk) {
 	for _, p := range batch {
 		p.stream.mu.Lock()
 		record = binary.AppendUvarint(record, p.id)
-		record = p.seqs.appendTo(record)
+		record = p.position.seqs.appendTo(record)
 		p.stream.mu.Unlock()
 	}
 	at, err := l.flushed.Append(record, wal.AnySegment)

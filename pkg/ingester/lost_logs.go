@@ -60,7 +60,7 @@ func (t *walTruncator) relog(ctx context.Context, chunks []*memChunk) {
 func (t *walTruncator) relogChunk(p *memChunk) error {
 	s := p.stream
 	s.mu.Lock()
-	skip, seqs := p.state == chunkIndexed || p.checkpointing != 0, slices.Clone(p.seqs)
+	skip, seqs := p.state == chunkIndexed || p.position.isCheckpointing(), slices.Clone(p.position.seqs)
 	s.mu.Unlock()
 	if skip {
 		return nil
@@ -76,8 +76,6 @@ func (t *walTruncator) relogChunk(p *memChunk) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p.state != chunkIndexed {
-		p.fresh, p.segment, p.unlogged, p.checkpoint = nil, 0, 0, seg
-	}
+	p.position.relog(seg)
 	return nil
 }

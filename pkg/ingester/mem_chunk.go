@@ -21,8 +21,9 @@ type memChunk struct {
 	// unlinked is set when the stream has removed the chunk.
 	unlinked bool
 
+	position logPosition
+
 	chunkContent
-	logPosition
 	peerState
 	flushState
 }
@@ -88,36 +89,6 @@ type chunkContent struct {
 	// descriptions are the skip indexes of the builder's sealed blocks, by block index; descriptionBytes is their size.
 	descriptions     []skipindex.Block
 	descriptionBytes int
-}
-
-// logPosition has the segments of the write-ahead logs with entries of a chunk, which are kept until it is flushed.
-// Segments are numbers; 0 is none.
-type logPosition struct {
-	// seqs are the sequence numbers in the chunk, fresh those that are in no checkpoint.
-	seqs, fresh seqSet
-	// segment is the lowest data segment of the fresh batches.
-	segment uint64
-	// checkpointing is that of the batches that are being written to the log of checkpoints, and unlogged that of
-	// spilled batches for which this write failed.
-	checkpointing, unlogged uint64
-	// checkpoint is the lowest segment of the log of checkpoints that has entries of the chunk.
-	checkpoint uint64
-	// The blocks of the builder below checkpointed are in a checkpoint. replayed is set if all entries so far are.
-	checkpointed int
-	replayed     bool
-}
-
-// oldestSegmentLocked returns the lowest data segment that the chunk needs, 0 if none.
-func (p *logPosition) oldestSegmentLocked() uint64 {
-	return lowest(lowest(p.segment, p.checkpointing), p.unlogged)
-}
-
-// lowest returns the lower of two segments, where 0 is none.
-func lowest(a, b uint64) uint64 {
-	if a == 0 || b != 0 && b < a {
-		return b
-	}
-	return a
 }
 
 // peerState is what the other holders of the stream have to do with a chunk (covers.go, offer.go).

@@ -113,7 +113,7 @@ func (m *memoryAccount) unlinkLocked(s *stream, p *memChunk) {
 func (m *memoryAccount) accountLocked(p *memChunk) {
 	memory, head := int64(0), int64(0)
 	if !p.unlinked {
-		memory = int64(cap(p.small)+cap(p.spilling)) + chunkMemory + fragmentMemory*int64(cap(p.fragments)) + spanMemory*int64(cap(p.seqs)+cap(p.fresh))
+		memory = int64(cap(p.small)+cap(p.spilling)) + chunkMemory + fragmentMemory*int64(cap(p.fragments)) + p.position.memory()
 		memory += max(0, int64(p.stream.labels.ByteSize())-usualLabelBytes)
 		head = int64(len(p.small) + p.rawBytes)
 		memory += int64(p.fragmentBytes + markMemory*cap(p.smallMarks))

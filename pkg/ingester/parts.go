@@ -85,7 +85,6 @@ func (i *Ingester) buildParts(deps *Deps) error {
 	i.appender = &appender{
 		cfg:       i.cfg,
 		periods:   deps.Periods,
-		hasLogs:   i.logs.enabled(),
 		lifecycle: i.lifecycle,
 		streams:   i.streams,
 		memory:    i.memory,

@@ -108,7 +108,7 @@ func samplePage(t testing.TB) []byte {
 	for k := range 3 {
 		p := &memChunk{stream: s, id: uint64(k + 1)}
 		p.appendSmall(writeapi.KindPlain, chunk.AppendEntry(nil, int64(k), []byte("line")), 1, int64(k), int64(k))
-		p.fresh.add(uint64(k + 1))
+		p.position.append(uint64(k+1), 1)
 		w.takeLocked(p)
 	}
 	b, err := pageEncoding.AppendCompress(appendPage(nil, w), w.data)

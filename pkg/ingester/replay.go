@@ -308,12 +308,9 @@ func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
 	defer s.mu.Unlock()
 	p := r.appender.openLocked(s, rs.def.id, f.oldest, f.newest, now)
 	p.addFragmentLocked(f)
-	p.seqs.union(item.seqs)
+	p.position.replayPage(item.seqs, seg)
 	p.first, p.last = min(p.first, f.oldest), max(p.last, f.newest)
 	p.size += int(f.size)
-	if p.checkpoint == 0 || seg < p.checkpoint {
-		p.checkpoint = seg
-	}
 	r.appender.appendedLocked(p, now)
 }
 
@@ -409,14 +406,10 @@ func (r *replayer) appendCheckpoint(rs *replayStream, seqs seqSet, object []byte
 	if p.b == nil {
 		r.appender.promoteLocked(p, &r.pairs)
 	}
-	p.replayed = true
 	r.progress.entries.Add(int64(r.appender.appendChunkLocked(p, c)))
-	p.seqs.union(seqs)
+	p.position.replayCheckpoint(seqs, seg)
 	p.first, p.last = min(p.first, first), max(p.last, last)
 	p.size += c.Bytes() + 1
-	if p.checkpoint == 0 || seg < p.checkpoint {
-		p.checkpoint = seg
-	}
 	r.appender.appendedLocked(p, now)
 	return nil
 }

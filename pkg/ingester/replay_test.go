@@ -25,7 +25,7 @@ func TestPageIsCompleteWhenChunksHaveIt(t *testing.T) {
 		streams = append(streams, s)
 		p := &memChunk{stream: s, id: s.id}
 		p.appendSmall(writeapi.KindPlain, chunk.AppendEntry(nil, 1, []byte(name)), 1, 1, 1)
-		p.fresh.add(1)
+		p.position.append(1, 1)
 		w.takeLocked(p)
 	}
 	record, err := pageEncoding.AppendCompress(appendPage(nil, w), w.data)

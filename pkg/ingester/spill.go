@@ -63,16 +63,16 @@ func (w *spill) takeLocked(p *memChunk) {
 		size:    uint32(len(p.small)),
 	}
 	w.data = append(w.data, p.small...)
-	w.items = append(w.items, spillItem{p: p, seqs: p.fresh, fragment: f})
+	seqs := p.position.beginCheckpoint()
+	w.items = append(w.items, spillItem{p: p, seqs: seqs, fragment: f})
 	p.spilling, p.spillingShared = p.small, p.smallShared
 	p.small, p.smallShared, p.smallEntries, p.smallMarks, p.filters = nil, false, 0, nil, nil
 	p.columns = nil
-	p.fresh, p.checkpointing, p.segment = nil, p.segment, 0
 }
 
 // canSpillLocked reports whether a chunk has batches to spill, and no write to the log of checkpoints is in progress.
 func (p *memChunk) canSpillLocked() bool {
-	return len(p.small) > 0 && p.spilling == nil && p.checkpointing == 0 && p.state != chunkIndexed
+	return len(p.small) > 0 && p.spilling == nil && !p.position.isCheckpointing() && p.state != chunkIndexed
 }
 
 // spillChunks spills the small chunks for which wanted returns true. The next call continues at the following stripe.
@@ -148,16 +148,16 @@ func (sp *spiller) writeSpillLocked(w *spill) error {
 		s.mu.Lock()
 		if p.state != chunkIndexed {
 			p.addFragmentLocked(item.fragment)
-			if seg == 0 {
-				p.unlogged = lowest(p.unlogged, p.checkpointing)
-			} else if p.checkpoint == 0 {
-				p.checkpoint = seg
-			}
+		}
+		if seg == 0 {
+			p.position.failSpill()
+		} else {
+			p.position.completeCheckpoint(seg, 0)
 		}
 		if !p.spillingShared {
 			smallBuffers.Put(p.spilling)
 		}
-		p.spilling, p.checkpointing = nil, 0
+		p.spilling = nil
 		sp.memory.accountLocked(p)
 		s.mu.Unlock()
 	}

@@ -147,7 +147,7 @@ func TestPageOfOneStreamOfFrames(t *testing.T) {
 	require.NoError(t, err)
 	_, err = n.logs.checkpoints.Append(record, wal.AnySegment)
 	require.NoError(t, err)
-	n.streams.eachChunk(func(p *memChunk) { p.checkpoint = n.logs.checkpoints.Segment() })
+	n.streams.eachChunk(func(p *memChunk) { p.position.replayPage(nil, n.logs.checkpoints.Segment()) })
 	n.end()
 
 	n = start(t, testConfig(dir), newMemStore(), nil)

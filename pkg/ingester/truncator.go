@@ -72,12 +72,8 @@ func (t *walTruncator) truncate() {
 	// The same applies to checkpoints and pages that are being written.
 	data, parts := t.logs.lowestInFlight()
 	t.streams.eachChunk(func(p *memChunk) {
-		if seg := p.oldestSegmentLocked(); seg != 0 {
-			data = min(data, seg)
-		}
-		if p.checkpoint != 0 {
-			parts = min(parts, p.checkpoint)
-		}
+		data = lowest(data, p.position.oldestData())
+		parts = lowest(parts, p.position.oldestCheckpoint())
 	})
 	t.logs.truncateBefore(data, parts)
 }
