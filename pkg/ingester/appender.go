@@ -60,12 +60,9 @@ func (a *appender) appendBatchLocked(
 		}
 	}
 	p.position.append(r.seq, seg)
-	p.countBatchLocked(&r, data, pairs)
+	p.summaries.appended(&p.chunkContent, &r, data, a.peers.exist(), pairs)
 	p.first, p.last = min(p.first, r.Oldest), max(p.last, r.Newest)
 	p.size += len(data)
-	if a.peers.exist() {
-		p.digest.add(r.Kind(), data)
-	}
 	a.appendedLocked(p, now)
 }
 

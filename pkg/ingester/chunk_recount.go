@@ -31,9 +31,9 @@ const unknownTexts = -1
 func (p *memChunk) keepBatchTexts(size, texts int) {
 	p.stream.mu.Lock()
 	defer p.stream.mu.Unlock()
-	known := p.recounted != nil && p.recounted.size == size
-	if p.size == size && p.totals.covered != size && !known {
-		p.recounted = &recounted{size: size, batchTexts: texts}
+	known := p.summaries.recountAt(size) != nil
+	if p.size == size && p.summaries.totals.covered != size && !known {
+		p.summaries.keepRecount(&recounted{size: size, batchTexts: texts})
 	}
 }
 
@@ -41,8 +41,8 @@ func (p *memChunk) keepBatchTexts(size, texts int) {
 func (p *memChunk) recount() (_ logql.Totals, ok bool) {
 	p.stream.mu.Lock()
 	r := recounted{size: p.size, batchTexts: unknownTexts}
-	if p.recounted != nil && p.recounted.size == p.size {
-		r = *p.recounted
+	if kept := p.summaries.recountAt(p.size); kept != nil {
+		r = *kept
 	}
 	if r.counted {
 		p.stream.mu.Unlock()
@@ -65,7 +65,7 @@ func (p *memChunk) recount() (_ logql.Totals, ok bool) {
 	p.stream.mu.Lock()
 	defer p.stream.mu.Unlock()
 	if p.size == r.size && len(p.fragments) >= len(content.fragments) { // Otherwise a damaged page was dropped.
-		p.recounted = done
+		p.summaries.keepRecount(done)
 	}
 	return done.totals, done.unique
 }

@@ -28,11 +28,11 @@ type chunkTotals struct {
 // pairBytes is what a pair of metadata adds to chunk.Block.Size.
 const pairBytes = 8
 
-// countBatchLocked adds a batch to the totals, before it is added to the size and the bounds of the chunk.
-func (p *memChunk) countBatchLocked(r *entryBatch, data []byte, pairs *[]model.Pair) {
-	followsAll := p.size == 0 || r.Oldest > p.last
-	if p.totals.covered == p.size && followsAll && p.totals.add(r.Kind(), data, pairs) {
-		p.totals.covered += len(data)
+// addBatch adds a batch to the totals, before it is added to the size and the bounds of the chunk.
+func (t *chunkTotals) addBatch(before *chunkContent, r *entryBatch, data []byte, pairs *[]model.Pair) {
+	followsAll := before.size == 0 || r.Oldest > before.last
+	if t.covered == before.size && followsAll && t.add(r.Kind(), data, pairs) {
+		t.covered += len(data)
 	}
 }
 
@@ -101,7 +101,7 @@ var _ logql.TotalledChunk = (*chunkView)(nil)
 func (v *chunkView) Totals() (_ logql.Totals, ok bool) {
 	p := v.p
 	p.stream.mu.Lock()
-	t := &p.totals
+	t := &p.summaries.totals
 	totals := logql.Totals{First: p.first, Last: p.last, Entries: t.entries, Bytes: int64(t.size + t.texts())}
 	covered := t.covered == p.size
 	p.stream.mu.Unlock()

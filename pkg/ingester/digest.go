@@ -22,11 +22,11 @@ func (d *contentDigest) add(kind byte, batch []byte) {
 // digestLocked returns the digest of a chunk's stream and entries. It is 0 if some entries are not in the digest: the
 // member has no replicas, or a replay has restored them from a page or a checkpoint.
 func (p *memChunk) digestLocked() uint64 {
-	if p.digest.size != p.size {
+	if p.summaries.digest.size != p.size {
 		return 0
 	}
 	var both [16]byte
 	binary.LittleEndian.PutUint64(both[:8], p.stream.hash)
-	binary.LittleEndian.PutUint64(both[8:], p.digest.sum)
+	binary.LittleEndian.PutUint64(both[8:], p.summaries.digest.sum)
 	return xxhash.Sum64(both[:])
 }

@@ -51,7 +51,7 @@ func (f *flusher) dropDamaged(p *memChunk) error {
 	defer s.mu.Unlock()
 	// Copy on write: readers may hold the slice.
 	p.fragments = slices.DeleteFunc(slices.Clone(p.fragments), func(part fragment) bool { return bad[part] })
-	p.digest, p.totals, p.recounted = contentDigest{}, chunkTotals{}, nil // They have covered the lost entries.
+	p.summaries.lost()
 	f.memory.accountLocked(p)
 	return nil
 }

@@ -29,6 +29,17 @@ type headColumns struct {
 	memory int
 }
 
+// keep replaces the pieces, unless another query has described as much in the meantime.
+func (h *headColumns) keep(pieces []headPiece) {
+	if describedBytes(h.pieces) >= describedBytes(pieces) {
+		return
+	}
+	h.pieces, h.memory = pieces, 0
+	for k := range pieces {
+		h.memory += pieceMemory + pieces[k].index.Memory()
+	}
+}
+
 // headPiece is a part of the bytes of a head, with its statistics and columns.
 type headPiece struct {
 	from  int
@@ -40,14 +51,6 @@ type headPiece struct {
 
 // pieceMemory is the size of a headPiece without its columns.
 const pieceMemory = descriptionMemory + 64
-
-// headColumnsLocked returns the columns of the present head, or nil. It drops those of an earlier head block.
-func (p *memChunk) headColumnsLocked() *headColumns {
-	if _, block := p.headLocked(); p.columns != nil && p.columns.block != block {
-		p.columns = nil
-	}
-	return p.columns
-}
 
 // headToDescribe is a snapshot of a head and of its pieces so far.
 type headToDescribe struct {
@@ -63,10 +66,8 @@ func (p *memChunk) headToDescribeLocked() headToDescribe {
 	if len(text) == 0 {
 		return headToDescribe{}
 	}
-	if p.headColumnsLocked() == nil {
-		p.columns = &headColumns{block: block}
-	}
-	return headToDescribe{owner: p.columns, pieces: p.columns.pieces, size: len(text)}
+	h := p.summaries.ensureColumns(block)
+	return headToDescribe{owner: h, pieces: h.pieces, size: len(text)}
 }
 
 // describeHead returns the pieces of a whole head, and keeps them for the next query. describe builds one piece.
@@ -94,14 +95,9 @@ func (d *describer) describeHead(p *memChunk, head headToDescribe, describe func
 
 	p.stream.mu.Lock()
 	defer p.stream.mu.Unlock()
-	// Another query may have described more in the meantime. If the head is gone, so is the chunk's pointer to h.
-	if h := head.owner; describedBytes(h.pieces) < head.size {
-		h.pieces, h.memory = pieces, 0
-		for k := range pieces {
-			h.memory += pieceMemory + pieces[k].index.Memory()
-		}
-		d.memory.accountLocked(p)
-	}
+	// If the head is gone, so is the chunk's pointer to its columns.
+	head.owner.keep(pieces)
+	d.memory.accountLocked(p)
 	return pieces
 }
 

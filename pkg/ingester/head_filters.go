@@ -61,21 +61,13 @@ func (p *memChunk) headLocked() (text []byte, block int) {
 	return p.b.HeadBytes(), p.b.Blocks()
 }
 
-// headFiltersLocked returns the filters of the present head, or nil. It drops those of an earlier head block.
-func (p *memChunk) headFiltersLocked() *headFilters {
-	if _, block := p.headLocked(); p.filters != nil && p.filters.block != block {
-		p.filters = nil
-	}
-	return p.filters
-}
-
 // filterHeadLocked queues the head of a chunk for the sealers if its next filter is due.
 func (sl *sealer) filterHeadLocked(p *memChunk, now int64) {
 	text, block := p.headLocked()
-	switch h := p.headFiltersLocked(); {
+	switch h := p.summaries.filtersOf(block); {
 	case len(text) < runSize:
 	case h == nil:
-		p.filters = &headFilters{block: block, since: now}
+		p.summaries.beginFilters(block, now)
 	case !h.queued && now-h.since >= filterDelay && len(text)-h.filtered() >= runSize:
 		h.queued = true
 		sl.jobs.put(sealJob{p: p, filters: h})
@@ -91,11 +83,11 @@ func (sl *sealer) filterHead(p *memChunk, h *headFilters) {
 
 	s := p.stream
 	s.mu.Lock()
-	if p.headFiltersLocked() != h {
+	text, block := p.headLocked()
+	if p.summaries.filtersOf(block) != h {
 		s.mu.Unlock()
 		return
 	}
-	text, _ := p.headLocked()
 	*buffer = append((*buffer)[:0], text[h.filtered():]...)
 	run := headRun{end: len(text), newest: p.last}
 	s.mu.Unlock()
@@ -111,13 +103,13 @@ func (sl *sealer) filterHead(p *memChunk, h *headFilters) {
 
 // headMayContainLocked reports whether the head may have an entry from the time first on that meets the predicates.
 func (p *memChunk) headMayContainLocked(predicates []skipindex.Predicate, first int64) bool {
-	text, _ := p.headLocked()
+	text, block := p.headLocked()
 	if !skipindex.MayHavePairs(predicates, p.headMayHaveValueLocked) {
 		byAbsentValue.Taken(1)
 		return false
 	}
 	byValues, from := p.headHasValuesLocked(predicates), 0
-	if h := p.headFiltersLocked(); h != nil {
+	if h := p.summaries.filtersOf(block); h != nil {
 		for k := range h.runs {
 			run := &h.runs[k]
 			isCandidate := run.newest >= first && run.filter.MayContain(predicates)

@@ -21,7 +21,8 @@ type memChunk struct {
 	// unlinked is set when the stream has removed the chunk.
 	unlinked bool
 
-	position logPosition
+	position  logPosition
+	summaries chunkSummaries
 
 	chunkContent
 	peerState
@@ -50,11 +51,6 @@ type chunkContent struct {
 	// first and last bound the entries in nanoseconds, both inclusive; size is the encoded size of all batches.
 	first, last int64
 	size        int
-	// digest covers the batches, if the member has replicas.
-	digest contentDigest
-	totals chunkTotals
-	// recounted replaces totals that have fallen behind. It is nil until a query needs it.
-	recounted *recounted
 
 	// small has the batches as they were pushed. Spilled ones are in fragments, and in spilling while their page is
 	// being written. Written bytes never change.
@@ -69,10 +65,6 @@ type chunkContent struct {
 	smallOldest, smallNewest int64
 	smallMarks               batchMarks
 
-	// filters are those of small or of the head block; see headFiltersLocked.
-	filters *headFilters
-	// columns are those of small or of the head block; see headColumnsLocked.
-	columns *headColumns
 	// attributed is set once a batch has begun with more metadata than a level.
 	attributed bool
 	// verbatim is set as long as all lines of the heads have been verbatim (skipindex.IsVerbatim).

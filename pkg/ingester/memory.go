@@ -117,12 +117,8 @@ func (m *memoryAccount) accountLocked(p *memChunk) {
 		memory += max(0, int64(p.stream.labels.ByteSize())-usualLabelBytes)
 		head = int64(len(p.small) + p.rawBytes)
 		memory += int64(p.fragmentBytes + markMemory*cap(p.smallMarks))
-		if h := p.headFiltersLocked(); h != nil {
-			memory += int64(h.memory)
-		}
-		if h := p.headColumnsLocked(); h != nil {
-			memory += int64(h.memory)
-		}
+		_, headBlock := p.headLocked()
+		memory += p.summaries.memory(headBlock)
 		if p.b != nil {
 			memory += int64(p.b.Memory() + p.descriptionBytes + descriptionMemory*cap(p.descriptions))
 			head += int64(p.b.HeadSize())

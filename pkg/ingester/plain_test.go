@@ -153,10 +153,10 @@ func (n *node) filterHeads() {
 	due := map[*memChunk]*headFilters{}
 	n.streams.eachChunk(func(p *memChunk) {
 		text, block := p.headLocked()
-		if p.headFiltersLocked() == nil {
-			p.filters = &headFilters{block: block, since: time.Now().UnixNano()}
+		if p.summaries.filtersOf(block) == nil {
+			p.summaries.beginFilters(block, time.Now().UnixNano())
 		}
-		if h := p.filters; !h.queued && len(text) > h.filtered() {
+		if h := p.summaries.filtersOf(block); !h.queued && len(text) > h.filtered() {
 			due[p], h.queued = h, true
 		}
 	})

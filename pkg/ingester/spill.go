@@ -66,8 +66,8 @@ func (w *spill) takeLocked(p *memChunk) {
 	seqs := p.position.beginCheckpoint()
 	w.items = append(w.items, spillItem{p: p, seqs: seqs, fragment: f})
 	p.spilling, p.spillingShared = p.small, p.smallShared
-	p.small, p.smallShared, p.smallEntries, p.smallMarks, p.filters = nil, false, 0, nil, nil
-	p.columns = nil
+	p.small, p.smallShared, p.smallEntries, p.smallMarks = nil, false, 0, nil
+	p.summaries.spilled()
 }
 
 // canSpillLocked reports whether a chunk has batches to spill, and no write to the log of checkpoints is in progress.

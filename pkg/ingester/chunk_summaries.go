@@ -1,0 +1,91 @@
+package ingester
+
+import "logstore/pkg/model"
+
+// chunkSummaries holds what is derived from the entries of a chunk, so that queries need not read them. Code that
+// changes the entries reports that by appended, spilled or lost, and resets no summary itself. The stream's lock guards
+// the summaries.
+//
+// Two changes need no report. The entries that a replay restores from a page or a checkpoint add only to memChunk.size,
+// and a summary of the whole chunk is valid only while it covers that size. A cut or a promotion changes the number of
+// the head block, and a summary of a head is valid only for its number.
+type chunkSummaries struct {
+	// digest covers the batches, if the member has replicas.
+	digest contentDigest
+	totals chunkTotals
+	// recounted replaces totals that have fallen behind. It is nil until a query needs it.
+	recounted *recounted
+
+	// filters and columns describe a head. Read them by filtersOf and columnsOf.
+	filters *headFilters
+	columns *headColumns
+}
+
+// appended adds a batch, which the size and the bounds of before do not include yet. pairs is scratch memory.
+func (s *chunkSummaries) appended(
+	before *chunkContent, r *entryBatch, data []byte, hasReplicas bool, pairs *[]model.Pair,
+) {
+	s.totals.addBatch(before, r, data, pairs)
+	if hasReplicas {
+		s.digest.add(r.Kind(), data)
+	}
+}
+
+// spilled drops the summaries of the head, whose batches have moved to a page.
+func (s *chunkSummaries) spilled() { s.filters, s.columns = nil, nil }
+
+// lost drops the summaries of the whole chunk, because they cover the entries of a damaged page.
+func (s *chunkSummaries) lost() {
+	s.digest, s.totals, s.recounted = contentDigest{}, chunkTotals{}, nil
+}
+
+// recountAt returns what queries have found out about the chunk at a size, or nil.
+func (s *chunkSummaries) recountAt(size int) *recounted {
+	if s.recounted == nil || s.recounted.size != size {
+		return nil
+	}
+	return s.recounted
+}
+
+// keepRecount keeps what a query has found out for the next one.
+func (s *chunkSummaries) keepRecount(r *recounted) { s.recounted = r }
+
+// filtersOf returns the filters of the present head, or nil. It drops those of an earlier head block.
+func (s *chunkSummaries) filtersOf(block int) *headFilters {
+	if s.filters != nil && s.filters.block != block {
+		s.filters = nil
+	}
+	return s.filters
+}
+
+// beginFilters notes that the present head has become large enough for filters.
+func (s *chunkSummaries) beginFilters(block int, now int64) {
+	s.filters = &headFilters{block: block, since: now}
+}
+
+// columnsOf returns the columns of the present head, or nil. It drops those of an earlier head block.
+func (s *chunkSummaries) columnsOf(block int) *headColumns {
+	if s.columns != nil && s.columns.block != block {
+		s.columns = nil
+	}
+	return s.columns
+}
+
+// ensureColumns is columnsOf, but gives a head without columns an empty list of pieces.
+func (s *chunkSummaries) ensureColumns(block int) *headColumns {
+	if s.columnsOf(block) == nil {
+		s.columns = &headColumns{block: block}
+	}
+	return s.columns
+}
+
+// memory returns the bytes that the summaries take beyond chunkMemory. block is the number of the present head.
+func (s *chunkSummaries) memory(block int) (size int64) {
+	if h := s.filtersOf(block); h != nil {
+		size += int64(h.memory)
+	}
+	if h := s.columnsOf(block); h != nil {
+		size += int64(h.memory)
+	}
+	return size
+}
