@@ -28,6 +28,8 @@ type Chunks interface {
 	OpenChunk(ctx context.Context, name schema.ChunkName) (*chunk.Chunk, error)
 	// StatChunk returns the size of a chunk's object, and when it was written last.
 	StatChunk(ctx context.Context, name schema.ChunkName) (objstore.ObjectInfo, error)
+	// ObjectSizes returns the sizes of those chunks that have a skip index, without a request for each.
+	ObjectSizes(ctx context.Context, refs []model.ChunkRef) (map[model.ChunkRef]int, error)
 	// PutObject writes a chunk, and reports whether it did not exist before.
 	PutObject(ctx context.Context, ref model.ChunkRef, object []byte) (written bool, err error)
 	// CopyChunk writes the object of a chunk under the key that chunks of its time have now. The error wraps

@@ -34,6 +34,8 @@ type rewriter struct {
 	// run are the chunks of the current stream that may be merged.
 	run    []schema.ChunkName
 	stream streamID
+	// lone are chunks of one tenant whose sizes are yet to be looked up.
+	lone []loneChunk
 
 	// mu guards the plan while workers add to it.
 	mu sync.Mutex
@@ -48,7 +50,7 @@ type touchedChunk struct {
 // chunk adds a chunk of the compaction group. It is called in the order of the rows.
 func (r *rewriter) chunk(ctx context.Context, id streamID, name schema.ChunkName) error {
 	if id != r.stream {
-		if err := r.endStream(); err != nil {
+		if err := r.endStream(ctx); err != nil {
 			return err
 		}
 		r.stream = id
@@ -93,12 +95,13 @@ func (r *rewriter) touching(id streamID, name schema.ChunkName) []*deletes.Filte
 }
 
 // endStream queues the chunks of the current stream for merging, if they may have work.
-func (r *rewriter) endStream() error {
+func (r *rewriter) endStream(ctx context.Context) error {
 	run := r.run
 	r.run = r.run[:0]
-	// The index may tell that a single chunk is too small to be compressed again.
-	large := len(run) == 1 && r.deps.cfg.recompresses() && (!run[0].Sized || run[0].KB >= 2*minRecompressed/1024)
-	if len(run) > 1 || large {
+	if len(run) == 1 {
+		return r.addLone(ctx, loneChunk{id: r.stream, name: run[0]})
+	}
+	if len(run) > 1 {
 		return r.merges.add(r.p, r.stream, run)
 	}
 	return nil
@@ -106,7 +109,10 @@ func (r *rewriter) endStream() error {
 
 // finish ends the last stream, and rewrites the remaining chunks.
 func (r *rewriter) finish(ctx context.Context) error {
-	if err := r.endStream(); err != nil {
+	if err := r.endStream(ctx); err != nil {
+		return err
+	}
+	if err := r.queueLone(ctx); err != nil {
 		return err
 	}
 	return r.work(ctx)

@@ -10,6 +10,7 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store/skipstore"
 )
@@ -31,6 +32,11 @@ func (s *Store) OpenChunk(ctx context.Context, name schema.ChunkName) (*chunk.Ch
 func (s *Store) StatChunk(ctx context.Context, name schema.ChunkName) (objstore.ObjectInfo, error) {
 	o := s.storeOf(name.ChunkRef)
 	return o.Bucket.Stat(ctx, o.ChunkKey(name))
+}
+
+// ObjectSizes returns the sizes of those chunks that have a skip index, without a request for each.
+func (s *Store) ObjectSizes(ctx context.Context, refs []model.ChunkRef) (map[model.ChunkRef]int, error) {
+	return s.skipIndexes.ObjectSizes(ctx, refs)
 }
 
 // DeleteChunk removes a chunk's object; an absent one is no error. No index may reference it any more.
