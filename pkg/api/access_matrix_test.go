@@ -67,7 +67,7 @@ var accessTable = []struct {
 		GET /loki/api/v1/patterns  POST /loki/api/v1/patterns  GET /loki/api/v1/tail  GET /api/prom/tail
 		GET /api/prom/query  POST /api/prom/query  GET /api/prom/label  POST /api/prom/label
 		GET /api/prom/label/{name}/values  POST /api/prom/label/{name}/values  GET /api/prom/series  POST /api/prom/series
-		GET /logstore/api/v1/features  GET /logstore/api/v1/usage
+		GET /logstore/api/v1/features  GET /logstore/api/v1/usage  GET /logstore/api/v1/export  POST /logstore/api/v1/export
 		GET /logstore/api/v1/changed  POST /logstore/api/v1/changed  GET /logstore/api/v1/search  POST /logstore/api/v1/search
 		GET /logstore/api/v1/services  POST /logstore/api/v1/services  GET /logstore/api/v1/nearest  POST /logstore/api/v1/nearest
 		GET /logstore/api/v1/queries  GET /loki/api/v1/drilldown-limits  GET /config/tenant/v1/limits`},

@@ -90,6 +90,7 @@ type Distributor interface {
 type Querier interface {
 	Query(ctx context.Context, req engine.Request) (engine.Result, error)
 	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
+	Export(ctx context.Context, req engine.LogRequest, send func(context.Context, *querier.ExportPage) error) (engine.Result, error)
 	OldestVisible(ctx context.Context) (int64, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
 	TakeMatchers(ctx context.Context, bytes int64) (done func(), err error)
@@ -202,7 +203,7 @@ type API struct {
 	metrics *metrics
 	// measured maps the patterns of routes to their value of the metrics' label route.
 	measured map[string]string
-	// tails ends when CloseTails is called.
+	// tails ends when CloseTails is called. Exports end with it, too.
 	tails      context.Context
 	closeTails context.CancelFunc
 }
@@ -289,6 +290,7 @@ func (a *API) readRoutes() {
 	read(pathNearest, a.nearest)
 	read("/logstore/api/v1/services", a.serviceOverview)
 	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)
+	a.queryRoute(pathExport, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.export))), http.MethodGet, http.MethodPost)
 	a.queryRoute(pathChanged, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.changed))), http.MethodGet, http.MethodPost)
 	a.queryRoute("/logstore/api/v1/queries", auth.Read, a.runningQueries, http.MethodGet)
 	a.queryRoute(pathRunningQuery, auth.Manage, a.stopQuery, http.MethodDelete)

@@ -231,21 +231,26 @@ func (e *encoder) entry(stream labels.Labels, en *engine.LogEntry, categorize bo
 	e.string(en.Line)
 	if categorize {
 		e.raw(",{")
-		if !en.Metadata.IsEmpty() {
-			e.raw(`"structuredMetadata":`)
-			e.labels(en.Metadata)
-		}
-		if !en.Parsed.IsEmpty() {
-			if !en.Metadata.IsEmpty() {
-				e.raw(",")
-			}
-			e.raw(`"parsed":`)
-			e.labels(en.Parsed)
-		}
-		if e.requests {
-			e.reading(stream, en)
-		}
+		e.categories(stream, en)
 		e.raw("}")
 	}
 	e.buf = append(e.buf, ']')
+}
+
+// categories writes the members of an entry's categorized labels, which may be none.
+func (e *encoder) categories(stream labels.Labels, en *engine.LogEntry) {
+	if !en.Metadata.IsEmpty() {
+		e.raw(`"structuredMetadata":`)
+		e.labels(en.Metadata)
+	}
+	if !en.Parsed.IsEmpty() {
+		if !en.Metadata.IsEmpty() {
+			e.raw(",")
+		}
+		e.raw(`"parsed":`)
+		e.labels(en.Parsed)
+	}
+	if e.requests {
+		e.reading(stream, en)
+	}
 }

@@ -58,6 +58,8 @@ type responseRecorder struct {
 	err error
 	// failure is the error text that is logged for a status of 500 and above.
 	failure string
+	// cutShort aborts the response, so that the client does not take it for whole.
+	cutShort bool
 }
 
 func (w *responseRecorder) WriteHeader(status int) {
@@ -121,6 +123,9 @@ func (a *API) observe(w http.ResponseWriter, r *http.Request, h http.Handler) {
 		a.countRefusedPush(rec, r)
 		a.logRequest(rec, r, time.Since(start))
 		endSpan(span, rec, r)
+		if rec.cutShort {
+			panic(http.ErrAbortHandler)
+		}
 	}()
 	h.ServeHTTP(rec, r)
 }

@@ -61,8 +61,8 @@ func (a *API) serveWithMatchers(w http.ResponseWriter, r *http.Request, h handle
 			return badRequest("%s: %s", engine.ErrMaxMemory, syntax.HintLargeRegexps)
 		case err != nil:
 			return err
-		case strings.HasSuffix(r.Pattern, "/tail"):
-			done() // Its memory stays counted, but nobody should wait for the end of a tail.
+		case strings.HasSuffix(r.Pattern, "/tail"), r.URL.Path == pathExport:
+			done() // Its memory stays counted, but nobody should wait for the end of a tail or an export.
 		default:
 			defer done()
 		}

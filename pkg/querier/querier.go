@@ -141,6 +141,7 @@ type Querier struct {
 	now      func() time.Time
 	queue    *schedule.Queue
 	registry *activeQueries
+	exports  exportRoom
 	// costs is of chunks whose lines are read, and of those that are only counted.
 	costs  [2]perChunk
 	placer schedule.Placer
@@ -203,24 +204,10 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 	}, start)
 	defer done()
 	var res engine.Result
-	selectors, read := readBy(req)
 	traced, span := trace.Start(inner, "query")
 	var r *request
 	begin := func(ctx context.Context) *request {
-		r = &request{
-			q:       q,
-			ids:     ids,
-			lim:     lim,
-			query:   query,
-			read:    read,
-			src:     q.sourceOf(ids),
-			engine:  q.engineLimits(ctx, lim),
-			running: run,
-		}
-		r.engine.Budget = run.begin()
-		r.spread = r.newSpread()
-		r.localRuns = r.boundLocalRuns()
-		r.ctx = q.deps.Surveys.Begin(q.withMemory(ctx, ids, selectors, read), model.Interval{})
+		r = q.newRequest(ctx, ids, lim, req, run, run.begin())
 		return r
 	}
 	err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
@@ -245,6 +232,28 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 	traceQuery(span, req, &res, err)
 	q.observe(ctx, req, res, err, res.Stats.ExecTime)
 	return res, err
+}
+
+// newRequest begins an attempt at a prepared query.
+func (q *Querier) newRequest(
+	ctx context.Context, ids []string, lim *limits.Limits, req engine.Request, run *runningQuery, budget *engine.Budget,
+) *request {
+	selectors, read := readBy(req)
+	r := &request{
+		q:       q,
+		ids:     ids,
+		lim:     lim,
+		query:   req.Common(),
+		read:    read,
+		src:     q.sourceOf(ids),
+		engine:  q.engineLimits(ctx, lim),
+		running: run,
+	}
+	r.engine.Budget = budget
+	r.spread = r.newSpread()
+	r.localRuns = r.boundLocalRuns()
+	r.ctx = q.deps.Surveys.Begin(q.withMemory(ctx, ids, selectors, read), model.Interval{})
+	return r
 }
 
 // prepare checks a request against the limits, and returns it as it is to be evaluated.

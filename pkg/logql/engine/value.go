@@ -46,7 +46,10 @@ func (e *LogEntry) Compare(other *LogEntry, d model.Direction) int {
 	if d == model.Backward {
 		byTime = -byTime
 	}
-	return cmp.Or(byTime, e.Origin.Compare(other.Origin))
+	if byTime != 0 {
+		return byTime
+	}
+	return e.Origin.Compare(other.Origin)
 }
 
 // Point is a sample; T is in milliseconds.

@@ -1,0 +1,113 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"logstore/internal/redact"
+	"logstore/internal/truncate"
+	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
+)
+
+const pathExport = "/logstore/api/v1/export"
+
+var errExportShutdown = &statusError{
+	status: http.StatusServiceUnavailable,
+	text:   "the member is shutting down: ask again from the last timestamp",
+}
+
+// exportOptions say how an export is written.
+type exportOptions struct {
+	text    bool
+	labels  bool
+	explain bool
+	// mayLackLines is set if the client reads the warnings.
+	mayLackLines bool
+}
+
+// export streams all entries of a log query. Its status is sent before its outcome is known. So JSON lines end with a
+// record of the outcome, and a failure also aborts the response, which every HTTP/1.1 client reports.
+func (a *API) export(w http.ResponseWriter, r *http.Request) error {
+	req, opts, err := a.exportParams(r)
+	if err != nil {
+		return err
+	}
+	if r.Method == http.MethodHead {
+		return nil // Nothing would tell the export that no client reads it.
+	}
+	ctx, cancel := context.WithCancelCause(r.Context())
+	defer cancel(nil)
+	defer context.AfterFunc(a.tails, func() { cancel(errExportShutdown) })()
+	if !opts.mayLackLines && a.whyStrict(r) == "" {
+		ctx = completeness.WithStrictReads(ctx, "to export the lines that are there, use format=jsonl&incomplete=ok")
+	}
+
+	out := a.newExportWriter(w, r, &req, opts)
+	defer out.close()
+	res, err := a.deps.Querier.Export(ctx, req, out.page)
+	out.stopHeartbeat()
+	if err == nil {
+		var explained any
+		if opts.explain {
+			run := func(p engine.Request) (engine.Result, error) { return a.deps.Querier.Query(ctx, p) }
+			explained = querier.Explain(req, &res.Stats, run)
+		}
+		out.succeed(&res, explained)
+		return nil
+	}
+
+	if errors.Is(context.Cause(ctx), errExportShutdown) {
+		err = errExportShutdown
+	}
+	if !out.body.begun {
+		return err
+	}
+	status, text := statusOf(r, cmp.Or(revoked(r.Context()), err))
+	if status >= http.StatusInternalServerError && out.err == nil {
+		a.deps.Logger.Warn("export failed", "entries", out.entries, "err", err)
+		text = redact.Places(text)
+	}
+	out.fail(status, text)
+	return nil
+}
+
+func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportOptions, err error) {
+	in := a.params(r)
+	span := in.interval(defaultSince)
+	req = engine.LogRequest{Direction: in.direction(), Limit: in.int("limit", 0), Query: in.query()}
+	req.Start, req.End = span.Start, span.End
+	_, req.Categorize = encodingFlags(r)
+	opts.explain, err = explains(r)
+	in.fail(err)
+	opts.labels, err = boolParam("labels", r.Form.Get("labels"), true)
+	in.fail(err)
+	format, incomplete := cmp.Or(r.Form.Get("format"), "jsonl"), r.Form.Get("incomplete")
+	opts.text = format == "text"
+	opts.mayLackLines = !opts.text && (incomplete == "ok" || strings.Contains(tagsOf(r), acceptsIncomplete))
+
+	_, isLog := req.Expr.(*syntax.LogQuery)
+	switch {
+	case !isLog:
+		in.fail(badRequest("only log queries can be exported: send a metric query to /loki/api/v1/query_range"))
+	case req.Limit < 0:
+		in.fail(badRequest("limit must not be negative; 0 exports all entries"))
+	case in.duration("interval", 0) != 0:
+		in.fail(badRequest("an export has no interval: use /loki/api/v1/query_range"))
+	case !opts.text && format != "jsonl":
+		in.fail(badRequest("format must be jsonl or text, not %q", truncate.Short(format)))
+	case incomplete != "" && incomplete != "ok":
+		in.fail(badRequest("incomplete must be ok or absent, not %q", truncate.Short(incomplete)))
+	case opts.text && (incomplete != "" || opts.explain):
+		in.fail(badRequest("text has no place for warnings or an explanation: use format=jsonl"))
+	case opts.text && !r.ProtoAtLeast(1, 1):
+		in.fail(badRequest("over HTTP/1.0, text that is cut short would look complete: use format=jsonl, " +
+			"or HTTP/1.1 (in nginx: proxy_http_version 1.1)"))
+	}
+	return req, opts, in.err
+}
