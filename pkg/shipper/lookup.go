@@ -234,8 +234,7 @@ const (
 	rowShare = 4
 )
 
-// chunks adds to streams, ascending by id, their chunks in a file that overlap the milliseconds [from, through]. The
-// lists may be shared with other lookups.
+// chunks adds to streams, ascending by id, their chunks in a file that overlap the milliseconds [from, through].
 func (v *tableView) chunks(f tableFile, from, through int64, streams []schema.Series) error {
 	if len(streams) == 0 {
 		return nil
@@ -289,10 +288,15 @@ func forTables[T any](ctx context.Context, s scope, tenant string, spans []schem
 }
 
 // forEach calls fn for 0 to n-1, with at most parallelism calls at a time, and returns the first error. A single call
-// runs on the caller's goroutine: waking another thread takes longer than most lookups.
+// at a time runs on the caller's goroutine: waking another thread takes longer than most lookups.
 func forEach(ctx context.Context, n, parallelism int, fn func(ctx context.Context, i int) error) error {
-	if n == 1 {
-		return fn(ctx, 0)
+	if n == 1 || parallelism == 1 {
+		for i := range n {
+			if err := fn(ctx, i); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelism)

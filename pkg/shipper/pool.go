@@ -116,6 +116,14 @@ func (p *pool) removeLocked(e *pooledFile) {
 	}
 }
 
+// isOpen reports whether acquire would find the file of a path open.
+func (p *pool) isOpen(path string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	e := p.files[path]
+	return e != nil && e.file != nil
+}
+
 // reads reports whether the file of a path has references or is being opened.
 func (p *pool) reads(path string) bool {
 	p.mu.Lock()

@@ -223,7 +223,11 @@ func (t *remoteTable) openAll(ctx context.Context, remote []*remoteFile, last bo
 			}
 		}
 	}
-	err := forEach(ctx, len(remote), t.c.cfg.Parallelism, func(ctx context.Context, i int) error {
+	parallelism := 1 // Files that are open already are not worth a goroutine.
+	if slices.ContainsFunc(remote, func(f *remoteFile) bool { return !t.c.pool.isOpen(f.path) }) {
+		parallelism = t.c.cfg.Parallelism
+	}
+	err := forEach(ctx, len(remote), parallelism, func(ctx context.Context, i int) error {
 		f := remote[i]
 		if t.isLost(ctx, f) {
 			return nil

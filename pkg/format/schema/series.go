@@ -58,12 +58,22 @@ func appendMetric(dst []byte, lbls labels.Labels) []byte {
 		n++
 		dst = append(dst, l.Name...)
 		dst = append(dst, '=')
-		dst = strconv.AppendQuote(dst, l.Value)
+		dst = appendQuoted(dst, l.Value)
 	})
 	if n > 0 {
 		dst = append(dst, '}')
 	}
 	return dst
+}
+
+// appendQuoted is strconv.AppendQuote, but copies a value that needs no escaping in one piece.
+func appendQuoted(dst []byte, value string) []byte {
+	for i := range len(value) {
+		if c := value[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return strconv.AppendQuote(dst, value)
+		}
+	}
+	return append(append(append(dst, '"'), value...), '"')
 }
 
 func hashText(text []byte) (id SeriesID) {

@@ -217,6 +217,34 @@ func TestDamage(t *testing.T) {
 	}
 }
 
+// TestCheckFindsUnknownSymbols has series with valid checksums that name a symbol behind the end of the table.
+func TestCheckFindsUnknownSymbols(t *testing.T) {
+	for _, lbls := range []labels.Labels{labels.FromStrings("a", "z"), labels.FromStrings("z", "a")} {
+		x, err := Open(build(maxVersion, []written{{labels: lbls, chunks: []Chunk{{From: 1, Through: 2}}}}))
+		require.NoError(t, err)
+		x.symbols = x.symbols[:len(x.symbols)-1]
+		require.ErrorIs(t, x.Check(), ErrCorrupt)
+	}
+}
+
+// TestLabelsOutliveTheFile overwrites a file after it was read. An unmapped one would end the process.
+func TestLabelsOutliveTheFile(t *testing.T) {
+	builder, lbls := NewBuilder(maxVersion), labels.FromStrings("app", "x")
+	builder.Add("acme", lbls, 1, Chunk{From: 1, Through: 2})
+	b, err := builder.Bytes()
+	require.NoError(t, err)
+	x, err := Open(b)
+	require.NoError(t, err)
+	var got Found
+	require.NoError(t, x.Each(func(f *Found) error {
+		got = *f
+		return nil
+	}))
+	clear(b)
+	require.Equal(t, "acme", got.Tenant)
+	require.Equal(t, lbls, got.Labels)
+}
+
 // FuzzOpen passes arbitrary bytes, with valid checksums where a mutation broke them, to everything that reads a file.
 func FuzzOpen(f *testing.F) {
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -22,6 +22,8 @@ type Rows struct {
 	// pairs are the labels of all streams, as indexes in names and values. Consecutive rows mostly share these.
 	pairs         []rowLabel
 	names, values []string
+	// byStream is the memory in which each sorts the pairs.
+	byStream []rowLabel
 }
 
 // rowStream is a stream with the chunks that rows contain.
@@ -127,13 +129,14 @@ func (r *Rows) each(fn func(s *rowStream, lbls labels.Labels)) {
 	for i := range r.streams {
 		ends[i+1] += ends[i]
 	}
-	sorted := make([]rowLabel, len(r.pairs))
+	r.byStream = slices.Grow(r.byStream[:0], len(r.pairs))
+	sorted := r.byStream[:len(r.pairs)]
 	for _, p := range r.pairs {
 		sorted[ends[p.stream]] = p
 		ends[p.stream]++
 	}
 	scratch, begin := labels.NewScratchBuilder(16), uint32(0)
-	var list []labels.Label
+	list := make([]labels.Label, 0, 16)
 	for i := range r.streams {
 		list = list[:0]
 		for _, p := range sorted[begin:ends[i]] {
@@ -154,11 +157,23 @@ func (r *Rows) each(fn func(s *rowStream, lbls labels.Labels)) {
 	}
 }
 
-// Series returns the streams without their chunks, in no order.
-func (r *Rows) Series() []schema.Series {
-	out := make([]schema.Series, 0, len(r.streams))
-	r.each(func(s *rowStream, lbls labels.Labels) { out = append(out, schema.Series{ID: s.id, Labels: lbls}) })
-	return out
+// AppendSeries appends the streams without their chunks, in no order.
+func (r *Rows) AppendSeries(dst []schema.Series) []schema.Series {
+	dst = slices.Grow(dst, len(r.streams))
+	r.each(func(s *rowStream, lbls labels.Labels) { dst = append(dst, schema.Series{ID: s.id, Labels: lbls}) })
+	return dst
+}
+
+// Labels returns the names and the values of all labels. They have duplicates, but few if the rows were added in order.
+// The lists are valid until Reset.
+func (r *Rows) Labels() (names, values []string) { return r.names, r.values }
+
+// Reset removes all rows, and keeps their memory for the next ones.
+func (r *Rows) Reset() {
+	for _, numbers := range r.numbers {
+		clear(numbers)
+	}
+	r.streams, r.pairs, r.names, r.values = r.streams[:0], r.pairs[:0], r.names[:0], r.values[:0]
 }
 
 // Index returns the streams as a file, of all tenants if common is set. It returns nil if there are no series: the file
@@ -175,6 +190,7 @@ func (r *Rows) Index(common bool) ([]byte, error) {
 		}
 		s.chunks = nil
 	})
+	r.byStream = nil
 	if b.Len() == 0 {
 		return nil, nil
 	}

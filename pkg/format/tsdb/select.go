@@ -203,8 +203,15 @@ func (x *Index) Check() error {
 		}
 		known[ref/64] |= 1 << (ref % 64)
 	}
-	if err := x.Each(func(*Found) error { return nil }); err != nil {
-		return err
+	r := x.NewReader()
+	var s Series
+	for _, ref := range all {
+		if err := r.Series(ref, &s); err != nil {
+			return err
+		}
+		if err := s.check(); err != nil {
+			return err
+		}
 	}
 	for i := range x.names {
 		for _, at := range x.names[i].entries {

@@ -3,6 +3,8 @@ package tsdb
 import (
 	"fmt"
 	"math"
+	"strings"
+	"unsafe"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -30,16 +32,19 @@ func (c *Chunk) Name(tenant string, fingerprint uint64, periods schema.Periods) 
 	}
 }
 
-// Reader reads the series of an index. It caches symbols as strings, because series share labels.
+// Reader reads the series of an index.
 type Reader struct {
 	x     *Index
-	texts map[uint64]string
 	build labels.ScratchBuilder
+	// tenant is the tenant that was read last. Series share the string.
+	tenant string
 }
 
 // NewReader returns a reader.
 func (x *Index) NewReader() *Reader {
-	return &Reader{x: x, texts: make(map[uint64]string), build: labels.NewScratchBuilder(16)}
+	r := &Reader{x: x}
+	r.build.SetUnsafeAdd(true)
+	return r
 }
 
 // Series is one series. It points into the bytes of the index.
@@ -87,18 +92,21 @@ func (s *Series) corrupt() error {
 	return fmt.Errorf("%w: series %d is cut", ErrCorrupt, s.ref)
 }
 
-// text returns a symbol as a string that stays valid without the file's bytes.
+// text returns a symbol as a string that points into the file, and must be copied to be kept.
 func (r *Reader) text(n uint64) (string, error) {
-	if t, ok := r.texts[n]; ok {
-		return t, nil
-	}
 	b, err := r.x.symbol(n)
-	if err != nil {
-		return "", err
+	return unsafe.String(unsafe.SliceData(b), len(b)), err
+}
+
+// check returns the error that Labels or Chunks would return.
+func (s *Series) check() error {
+	d := decbuf.Buf{B: s.labels}
+	for range 2 * s.pairs {
+		if _, err := s.r.x.symbol(d.Uvarint()); err != nil {
+			return err
+		}
 	}
-	t := string(b)
-	r.texts[n] = t
-	return t, nil
+	return s.Chunks(math.MinInt64, math.MaxInt64, func(Chunk) error { return nil })
 }
 
 // Labels returns the labels and the tenant, which is empty in a file of one tenant.
@@ -116,7 +124,10 @@ func (s *Series) Labels() (lbls labels.Labels, tenant string, err error) {
 			return labels.EmptyLabels(), "", err
 		}
 		if name == TenantLabel {
-			tenant = value
+			if s.r.tenant != value {
+				s.r.tenant = strings.Clone(value)
+			}
+			tenant = s.r.tenant
 			continue
 		}
 		b.Add(name, value)

@@ -144,11 +144,11 @@ func gallop(n int, reached func(int) bool) int {
 	return low + sort.Search(min(step, n)-low, func(i int) bool { return reached(low + i) })
 }
 
-// addChunks adds chunks to those of a stream, which may be shared.
+// addChunks adds chunks to those of a stream. The stream owns both lists, with their spare capacity.
 func addChunks(s *schema.Series, chunks []schema.ChunkName) {
 	if len(s.Chunks) == 0 {
 		s.Chunks = chunks
 		return
 	}
-	s.Chunks = append(s.Chunks[:len(s.Chunks):len(s.Chunks)], chunks...)
+	s.Chunks = append(s.Chunks, chunks...)
 }

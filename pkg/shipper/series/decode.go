@@ -13,27 +13,36 @@ import (
 // DecodeSet decodes the streams of a tenant from the series and label rows of a file.
 func DecodeSet(f *boltindex.File, p *schema.PeriodConfig, tenant string, day int64) (*Set, error) {
 	var series []schema.Series
+	var names []string
+	valueCount := 0
 	err := f.View(tenant, func(c *boltindex.Cursor) error {
-		for _, prefix := range p.SeriesPrefixes(tenant, day) {
-			rows := tsdb.NewRows(p) // One map for each shard is faster than a large one.
+		rows, parser := tsdb.NewRows(p), p.NewSeriesRowParser()
+		shards := p.SeriesPrefixes(tenant, day)
+		for i, prefix := range shards {
+			rows.Reset() // The small map of one shard is faster than a large one.
 			err := c.Scan(prefix, func(key, value []byte) error {
-				row, err := p.ParseRow(key, value)
+				row, err := parser.Parse(key, value)
 				if err == nil {
-					rows.AddParsed(&row)
+					rows.AddParsed(row)
 				}
 				return err
 			})
 			if err != nil {
 				return err
 			}
-			series = append(series, rows.Series()...)
+			series = rows.AppendSeries(series)
+			if i == 0 {
+				series = slices.Grow(series, len(series)*(len(shards)-1)) // The other shards are about as large.
+			}
+			shardNames, values := rows.Labels()
+			names, valueCount = append(names, shardNames...), valueCount+len(values)
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read series of %s in %s: %w", tenant, f.Path(), err)
 	}
-	return newSet(series), nil
+	return newSet(series, names, valueCount), nil
 }
 
 // LookupChunks adds to series, ascending by id, their chunks in a file that overlap the milliseconds [from, through].

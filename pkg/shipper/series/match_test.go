@@ -2,6 +2,7 @@ package series
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -24,7 +25,11 @@ func setOf(lbls ...labels.Labels) *Set {
 			series = append(series, schema.Series{ID: id, Labels: l})
 		}
 	}
-	return newSet(series)
+	names := map[string]struct{}{}
+	for _, l := range lbls {
+		addNames(names, l)
+	}
+	return newSet(series, slices.Collect(maps.Keys(names)), 0)
 }
 
 func randomLabels(rng *rand.Rand) labels.Labels {
@@ -98,7 +103,6 @@ func bigSet(n int) *Set {
 
 func BenchmarkMatch(b *testing.B) {
 	s := bigSet(100_000)
-	s.postings()
 	for _, m := range []*labels.Matcher{
 		labels.MustNewMatcher(labels.MatchRegexp, "cluster", ".+"),
 		labels.MustNewMatcher(labels.MatchEqual, "pod", "app-7-"+fmt.Sprintf("%x", 207*7919)),
@@ -115,7 +119,7 @@ func BenchmarkMatch(b *testing.B) {
 	}
 	b.Run("postings", func(b *testing.B) {
 		for b.Loop() {
-			(&Set{ids: s.ids, labels: s.labels}).postings()
+			s.buildPostings("pod")
 		}
 	})
 }

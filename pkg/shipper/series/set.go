@@ -10,15 +10,17 @@ import (
 	"logstore/pkg/format/schema"
 )
 
-// Set holds the streams of one tenant in a file, with postings by label. It is immutable. The first lookup builds
-// the postings.
+// Set holds the streams of one tenant in a file, with postings by label. It is immutable. The postings of a label
+// are built by the first lookup that needs them.
 type Set struct {
 	// ids ascend; labels are parallel to them.
 	ids    []schema.SeriesID
 	labels []labels.Labels
 
-	postingsOnce sync.Once
-	names        map[string]*postings
+	// names has a function for each label name, which returns its postings.
+	names map[string]func() *postings
+	// valueCount estimates the number of values in the postings of all labels.
+	valueCount int
 
 	hashOnce sync.Once
 	hashes   []uint64
@@ -33,10 +35,21 @@ type postings struct {
 	series  []uint32
 }
 
-// newSet returns a set of series, which must not have duplicates. It sorts them in place.
-func newSet(series []schema.Series) *Set {
-	slices.SortFunc(series, func(a, b schema.Series) int { return a.ID.Compare(&b.ID) })
-	s := &Set{ids: make([]schema.SeriesID, len(series)), labels: make([]labels.Labels, len(series))}
+// newSet returns a set of series, which must not have duplicates. It sorts them in place. names are their label names,
+// which may have duplicates.
+func newSet(series []schema.Series, names []string, valueCount int) *Set {
+	schema.SortSeries(series)
+	s := &Set{
+		ids:        make([]schema.SeriesID, len(series)),
+		labels:     make([]labels.Labels, len(series)),
+		names:      make(map[string]func() *postings),
+		valueCount: valueCount,
+	}
+	for _, name := range names {
+		if s.names[name] == nil {
+			s.names[name] = sync.OnceValue(func() *postings { return s.buildPostings(name) })
+		}
+	}
 	for i := range series {
 		s.ids[i], s.labels[i] = series[i].ID, series[i].Labels
 	}
@@ -61,33 +74,32 @@ func (s *Set) AddLabels(q Query, name string, found map[string]struct{}) error {
 	return labelTexts(s, q, name, found)
 }
 
-// postings returns the postings of each label.
-func (s *Set) postings() map[string]*postings {
-	s.postingsOnce.Do(func() {
-		all := make(map[string]map[string][]uint32) // by name and value
-		for i := range s.labels {
-			s.labels[i].Range(func(l labels.Label) {
-				values := all[l.Name]
-				if values == nil {
-					values = make(map[string][]uint32)
-					all[l.Name] = values
-				}
-				values[l.Value] = append(values[l.Value], uint32(i))
-			})
+// postings returns the postings of a label, or nil if no stream has it.
+func (s *Set) postings(name string) *postings {
+	if build := s.names[name]; build != nil {
+		return build()
+	}
+	return nil
+}
+
+func (s *Set) buildPostings(name string) *postings {
+	byValue, count := make(map[string][]uint32), 0
+	for i := range s.labels {
+		if value := s.labels[i].Get(name); value != "" || s.labels[i].Has(name) {
+			byValue[value] = append(byValue[value], uint32(i))
+			count++
 		}
-		s.names = make(map[string]*postings, len(all))
-		for name, series := range all {
-			p := &postings{values: slices.Sorted(maps.Keys(series)), offsets: make([]uint32, len(series)+1)}
-			lists := make([][]uint32, len(series))
-			for i, value := range p.values {
-				lists[i] = series[value]
-				p.offsets[i+1] = p.offsets[i] + uint32(len(lists[i]))
-			}
-			p.series = slices.Concat(lists...)
-			s.names[name] = p
-		}
-	})
-	return s.names
+	}
+	p := &postings{
+		values:  slices.Sorted(maps.Keys(byValue)),
+		offsets: make([]uint32, len(byValue)+1),
+		series:  make([]uint32, 0, count),
+	}
+	for i, value := range p.values {
+		p.series = append(p.series, byValue[value]...)
+		p.offsets[i+1] = uint32(len(p.series))
+	}
+	return p
 }
 
 func (p *postings) at(i int) []uint32 { return p.series[p.offsets[i]:p.offsets[i+1]] }
@@ -103,7 +115,7 @@ func (s *Set) All() ([]uint32, error) {
 
 // Equal implements streams.
 func (s *Set) Equal(name, value string) ([]uint32, error) {
-	if p := s.postings()[name]; p != nil {
+	if p := s.postings(name); p != nil {
 		if i, ok := slices.BinarySearch(p.values, value); ok {
 			return p.at(i), nil
 		}
@@ -113,7 +125,7 @@ func (s *Set) Equal(name, value string) ([]uint32, error) {
 
 // Matching implements streams.
 func (s *Set) Matching(name string, ok func(value string) bool) (lists [][]uint32, err error) {
-	if p := s.postings()[name]; p != nil {
+	if p := s.postings(name); p != nil {
 		for i, value := range p.values {
 			if ok(value) {
 				lists = append(lists, p.at(i))
@@ -125,7 +137,7 @@ func (s *Set) Matching(name string, ok func(value string) bool) (lists [][]uint3
 
 // LabelNames implements streams.
 func (s *Set) LabelNames(fn func(name string)) {
-	for name := range s.postings() {
+	for name := range s.names {
 		fn(name)
 	}
 }
@@ -142,16 +154,14 @@ func (s *Set) stableHash(n uint32, _ labels.Labels) uint64 {
 	return s.hashes[n]
 }
 
-// Bytes estimates the memory of the set.
+// Bytes estimates the memory of the set with the postings of all labels.
 func (s *Set) Bytes() int64 {
 	n := int64(len(s.ids)) * int64(len(schema.SeriesID{})+16+8)
-	var buf []byte
 	for i := range s.labels {
-		buf = s.labels[i].Bytes(buf[:0])
-		n += int64(len(buf))
+		n += int64(s.labels[i].ByteSize()) + 4*int64(s.labels[i].Len())
 	}
-	for name, p := range s.postings() {
-		n += int64(len(name)) + 128 + int64(len(p.values))*20 + int64(len(p.series))*4
+	for name := range s.names {
+		n += int64(len(name)) + 256
 	}
-	return n
+	return n + 20*int64(s.valueCount)
 }

@@ -41,6 +41,7 @@ func (r *TSDBReader) Select(
 		return nil, err
 	}
 	var out []schema.Series
+	var chunks []schema.ChunkName // of one stream
 	for i, ref := range refs {
 		if i%1024 == 0 && ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -48,17 +49,18 @@ func (r *TSDBReader) Select(
 		if err := f.reader.Series(ref, &f.last); err != nil {
 			return nil, err
 		}
-		var found schema.Series
+		chunks = chunks[:0]
 		err = f.last.Chunks(from, through, func(c tsdb.Chunk) error {
-			found.Chunks = append(found.Chunks, c.Name(f.tenant, f.last.Fingerprint, periods))
+			chunks = append(chunks, c.Name(f.tenant, f.last.Fingerprint, periods))
 			return nil
 		})
 		if err != nil {
 			return nil, err
 		}
-		if len(found.Chunks) == 0 {
+		if len(chunks) == 0 {
 			continue
 		}
+		found := schema.Series{Chunks: slices.Clone(chunks)}
 		if stream := f.cached.find(ref); stream != nil {
 			found.ID, found.Labels = stream.id, stream.labels
 		} else {
@@ -68,9 +70,14 @@ func (r *TSDBReader) Select(
 			found.ID = schema.SeriesIDOf(found.Labels)
 			decoded.add(ref, tsdbStream{id: found.ID, labels: found.Labels})
 		}
+		if len(out) == cap(out) {
+			// Streams are in the order of a hash, so the rest will have about the same share in the time range.
+			expected := (len(refs) - i) * (len(out) + 1) / (i + 1)
+			out = slices.Grow(out, min(expected, 16*(len(out)+1)))
+		}
 		out = append(out, found)
 	}
-	slices.SortFunc(out, func(a, b schema.Series) int { return a.ID.Compare(&b.ID) })
+	schema.SortSeries(out)
 	return out, nil
 }
 
