@@ -42,6 +42,16 @@ func (o *IO) OnTerminal() bool {
 	return ok
 }
 
+// ToFile reports whether the standard output is a regular file, so that none of it can appear on the terminal.
+func (o *IO) ToFile() bool {
+	file, ok := o.Stdout.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode().IsRegular()
+}
+
 // Env returns a variable of the environment.
 func (o *IO) Env(name string) (string, bool) {
 	if o.LookupEnv == nil {
@@ -157,12 +167,12 @@ func (p *Progress) showLocked(text func() string) {
 	p.width = len(line)
 }
 
-// End clears the line.
+// End clears the line. The next update draws it again at once.
 func (p *Progress) End() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.width > 0 {
 		fmt.Fprintf(unwrap(p.io.Stderr), "\r%*s\r", p.width, "")
-		p.width = 0
+		p.width, p.shown = 0, time.Time{}
 	}
 }

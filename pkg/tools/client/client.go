@@ -181,30 +181,51 @@ func (c *Client) once(ctx context.Context, r Request) ([]byte, http.Header, erro
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.Timeout)
 		defer cancel()
 	}
-	req, err := http.NewRequestWithContext(ctx, r.Method, c.url(r.Path, r.Query), bytes.NewReader(r.Body))
+	resp, err := c.send(ctx, r)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := c.setHeaders(req.Header); err != nil {
+	body, err := c.readBody(resp)
+	if err != nil {
 		return nil, nil, err
-	}
-	maps.Copy(req.Header, r.Header)
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return nil, nil, c.unreachable(err)
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
-	if err != nil {
-		return nil, nil, c.unreachable(err)
-	}
-	if resp.StatusCode/100 != 2 {
-		return nil, nil, newStatusError(r, resp, body)
 	}
 	for _, warning := range readWarnings(body) {
 		c.cfg.Warn(warning)
 	}
 	return body, resp.Header, nil
+}
+
+// send makes one attempt of a request, and returns a 2xx response, whose body the caller must close.
+func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, r.Method, c.url(r.Path, r.Query), bytes.NewReader(r.Body))
+	if err != nil {
+		return nil, err
+	}
+	if err := c.setHeaders(req.Header); err != nil {
+		return nil, err
+	}
+	maps.Copy(req.Header, r.Header)
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return nil, c.unreachable(err)
+	}
+	if resp.StatusCode/100 == 2 {
+		return resp, nil
+	}
+	body, err := c.readBody(resp)
+	if err != nil {
+		return nil, err
+	}
+	return nil, newStatusError(r, resp, body)
+}
+
+func (c *Client) readBody(resp *http.Response) ([]byte, error) {
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	if err != nil {
+		return nil, c.unreachable(err)
+	}
+	return body, nil
 }
 
 func (c *Client) url(path string, query url.Values) string {

@@ -9,8 +9,9 @@
 //   - Result: the answer to a query: streams, matrix, vector or scalar, and its statistics.
 //   - Tail: an open websocket that delivers the frames of a tail. It does not reconnect by itself, because only the
 //     caller knows which lines have arrived.
+//   - Export: all entries of a log query in one streamed response. It does not reconnect either.
 //
-// Results have no warnings. Every answer passes through Client.Do, which gives its warnings to Config.Warn, and Flags
+// Results have no warnings. Client.Do and Export.Read give the warnings of every answer to Config.Warn, and Flags
 // connects Config.Warn to the standard error. So a command cannot drop a warning.
 //
 // Advise adds to an error a sentence that says what to do. Passwords and tokens are sent, but they are never part of an

@@ -187,3 +187,9 @@ func (e *StatusError) advice() string {
 	}
 	return ""
 }
+
+// Stopped reports whether somebody has stopped the query in the store. It must not be started again.
+func Stopped(err error) bool {
+	var refused *StatusError
+	return errors.As(err, &refused) && refused.Status == http.StatusUnprocessableEntity
+}

@@ -165,7 +165,7 @@ var errEnough = errors.New("enough lines")
 // fetch returns the first lines of a range in its direction: all that have the time of the match, and count others.
 func (n *neighbours) fetch(ctx context.Context, r client.Range, matchTime int64, count int) ([]client.Entry, error) {
 	var entries []client.Entry
-	pages := &pager{client: n.client, query: r, batch: min(count+2, defaultBatch), most: maxPage}
+	pages := &pager{client: n.client, query: r, batch: min(count+2, defaultBatch)}
 	err := pages.run(ctx, func(page []client.Entry) error {
 		for _, e := range page {
 			entries = append(entries, e)

@@ -10,6 +10,7 @@
 //   - reading: the front part of all commands that read logs: argument, time range, and the note on an empty result.
 //   - pager: fetches the entries of a log query page by page. So a query can go beyond the store's limits on entries
 //     and on the time range. Pages overlap at one timestamp, and duplicates are dropped.
+//   - exporter: gives the pager its pages from one streamed response, if the store has that route.
 //   - follower: keeps a tail open. After an interruption it queries the lines that it missed, and shows each line
 //     once.
 //   - partFlags: a long download. Each part of its time range has its own file, so an interrupted download can go on

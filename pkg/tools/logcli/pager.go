@@ -16,14 +16,30 @@ type pager struct {
 	client *client.Client
 	// query is the whole query; its Limit is the total number of entries, 0: all.
 	query client.Range
-	// batch is the page size, most its maximum: both are reduced to the store's limit.
-	batch, most int
+	// batch is the page size. It is reduced to the store's limit.
+	batch int
 	// stats sums up the statistics of the answers.
 	stats *stats
 	// progress is called with the timestamp that the pages have reached, if it is not nil.
 	progress func(reached time.Time, entries int)
+	// exports is set if the pages after the first one may come from an export.
+	exports bool
+	// linesOnly is set if the entries need no labels.
+	linesOnly bool
 
 	entries int
+}
+
+// pager returns the pager for the command's query, or for a part of its time range.
+func (q *query) pager(cl *client.Client, r client.Range, all *stats) *pager {
+	return &pager{
+		client:    cl,
+		query:     r,
+		batch:     q.batch,
+		stats:     all,
+		exports:   r.Interval == 0,
+		linesOnly: q.mode == modeRaw && !q.context.wanted(),
+	}
 }
 
 // run calls emit for each page.
@@ -35,15 +51,28 @@ func (p *pager) run(ctx context.Context, emit func([]client.Entry) error) error 
 // pages fetches the pages of a time range.
 func (p *pager) pages(ctx context.Context, w client.TimeRange, emit func([]client.Entry) error) error {
 	seen := map[entryKey]int{} // entries emitted at the timestamp where pages overlap
+	var overlapAt int64
+	export := &exporter{client: p.client, stats: p.stats, disabled: !p.exports}
+	defer export.close()
 	for p.query.Limit == 0 || p.entries < p.query.Limit {
 		ask := p.pageLimit(seen)
-		page, err := p.fetch(ctx, w, ask)
+		page, err := p.next(ctx, export, w, seen)
 		if n, ok := client.EntriesLimit(err); ok && n < ask {
-			p.batch, p.most = n, n
+			if total(seen) < n {
+				p.batch = n
+			} else if !export.ready() {
+				return tooManyAtOnce(total(seen), overlapAt)
+			}
 			continue
 		}
 		if err != nil {
 			return err
+		}
+		if p.linesOnly {
+			// The overlap of two pages must match, although only one of them may have labels.
+			for i, e := range page {
+				page[i] = client.Entry{Timestamp: e.Timestamp, Line: e.Line}
+			}
 		}
 		fresh := drop(page, seen)
 		if p.query.Limit > 0 {
@@ -60,7 +89,7 @@ func (p *pager) pages(ctx context.Context, w client.TimeRange, emit func([]clien
 		if w, err = p.rest(w, page); err != nil {
 			return err
 		}
-		seen = edge(page)
+		seen, overlapAt = edge(page), page[len(page)-1].Timestamp
 		p.reached(w, page)
 	}
 	return nil
@@ -68,15 +97,43 @@ func (p *pager) pages(ctx context.Context, w client.TimeRange, emit func([]clien
 
 // pageLimit returns the limit of the next page: its new entries, and the duplicates of the overlap.
 func (p *pager) pageLimit(seen map[entryKey]int) int {
-	n := p.batch
 	if p.query.Limit > 0 {
-		again := 0
-		for _, count := range seen {
-			again += count
-		}
-		n = min(n, p.query.Limit-p.entries+again)
+		return min(p.batch, p.missing(seen))
 	}
-	return n
+	return p.batch
+}
+
+// missing returns the limit of all further pages together, with the duplicates of the overlap; 0: none.
+func (p *pager) missing(seen map[entryKey]int) int {
+	if p.query.Limit == 0 {
+		return 0
+	}
+	return p.query.Limit - p.entries + total(seen)
+}
+
+func total(seen map[entryKey]int) (entries int) {
+	for _, count := range seen {
+		entries += count
+	}
+	return entries
+}
+
+// next returns the first page of the remaining time range.
+func (p *pager) next(
+	ctx context.Context, export *exporter, w client.TimeRange, seen map[entryKey]int,
+) ([]client.Entry, error) {
+	// Most results fit into one page, so an export starts only after a full one.
+	if len(seen) > 0 {
+		rest := &client.ExportRequest{Range: p.query, LinesOnly: p.linesOnly}
+		rest.Start, rest.End, rest.Limit = w.Start, w.End, p.missing(seen)
+		if p.progress != nil {
+			rest.Reached = func(at time.Time) { p.progress(at, p.entries) }
+		}
+		if page, ok, err := export.page(ctx, rest, p.pageLimit(seen)); ok || err != nil {
+			return page, err
+		}
+	}
+	return p.fetch(ctx, w, p.pageLimit(seen))
 }
 
 func (p *pager) fetch(ctx context.Context, w client.TimeRange, limit int) ([]client.Entry, error) {
@@ -106,11 +163,10 @@ func (p *pager) rest(w client.TimeRange, page []client.Entry) (client.TimeRange,
 	at := page[len(page)-1].Timestamp
 	if page[0].Timestamp == at {
 		// The next page would be the same: only a larger one gets past this timestamp.
-		if len(page) >= p.most {
-			return w, fmt.Errorf("%d lines or more have the time %s, and the store answers with no more at once: raise its "+
-				"max_entries_limit_per_query, or narrow the query", len(page), time.Unix(0, at).UTC().Format(time.RFC3339Nano))
+		if len(page) >= maxPage {
+			return w, tooManyAtOnce(len(page), at)
 		}
-		p.batch = min(2*len(page), p.most)
+		p.batch = min(2*len(page), maxPage)
 	}
 	if p.query.Direction == client.Forward {
 		return client.TimeRange{Start: time.Unix(0, at), End: w.End}, nil
@@ -118,7 +174,12 @@ func (p *pager) rest(w client.TimeRange, page []client.Entry) (client.TimeRange,
 	return client.TimeRange{Start: w.Start, End: time.Unix(0, at+1)}, nil
 }
 
-// maxPage is the largest page for a store that reports no limit.
+func tooManyAtOnce(lines int, at int64) error {
+	return fmt.Errorf("%d lines or more have the time %s, and the store answers with no more at once: raise its "+
+		"max_entries_limit_per_query, or narrow the query", lines, time.Unix(0, at).UTC().Format(time.RFC3339Nano))
+}
+
+// maxPage is the largest page.
 const maxPage = 1 << 20
 
 func (p *pager) reached(w client.TimeRange, page []client.Entry) {

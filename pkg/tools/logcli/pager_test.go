@@ -100,7 +100,7 @@ func TestPagerFindsEachEntryOnce(t *testing.T) {
 			want = want[:min(len(want), r.Limit)]
 		}
 		var got []client.Entry
-		p := &pager{client: newClient(t, f), query: r, batch: 1 + rnd.IntN(50), most: maxPage, stats: &stats{}}
+		p := &pager{client: newClient(t, f), query: r, batch: 1 + rnd.IntN(50), stats: &stats{}}
 		require.NoError(t, p.run(t.Context(), func(page []client.Entry) error {
 			got = append(got, page...)
 			return nil
@@ -128,7 +128,7 @@ func TestPagerSaysWhatItCannotPageThrough(t *testing.T) {
 	for i := range 20 {
 		f.entries = append(f.entries, client.Entry{Timestamp: 1_700_000_000e9, Line: strconv.Itoa(i)})
 	}
-	p := &pager{client: newClient(t, f), query: client.Range{Start: time.Unix(1_699_999_999, 0), End: time.Unix(1_700_000_001, 0), Direction: client.Forward}, batch: 100, most: maxPage}
+	p := &pager{client: newClient(t, f), query: client.Range{Start: time.Unix(1_699_999_999, 0), End: time.Unix(1_700_000_001, 0), Direction: client.Forward}, batch: 100}
 	err := p.run(t.Context(), func([]client.Entry) error { return nil })
 	require.ErrorContains(t, err, "10 lines or more have the time 2023-11-14T22:13:20Z")
 	require.Less(t, f.requests, 5)

@@ -28,8 +28,7 @@ func (q *query) parallel(ctx context.Context, cl *client.Client, r client.Range,
 		for i, part := range list {
 			group.Go(func() error {
 				defer close(pages[i])
-				p := &pager{client: cl, query: part, batch: q.batch, most: maxPage, stats: all}
-				err := p.run(ctx, func(page []client.Entry) error {
+				err := q.pager(cl, part, all).run(ctx, func(page []client.Entry) error {
 					select {
 					case pages[i] <- page:
 						return nil

@@ -136,8 +136,7 @@ func (q *query) fetchPart(
 		return 0, "", err
 	}
 	p.includeCommon = true // other parts may have other common labels
-	pages := &pager{client: cl, query: r, batch: q.batch, most: maxPage, stats: all}
-	if err := pages.run(ctx, p.page); err != nil {
+	if err := q.pager(cl, r, all).run(ctx, p.page); err != nil {
 		return 0, "", err
 	}
 	if err := errors.Join(file.Sync(), file.Close()); err != nil {

@@ -59,7 +59,8 @@ away, and -limit counts the matches. The default output marks a match with > and
 
   logstore query -forward -C=3 '{app="web"} |= "panic"'
 
-A store returns a limited number of entries per request. The others are fetched page by page (-batch). A time range that is too long
+After the first page (-batch), logstore streams the other entries in one export, which is resumed if it breaks. From Loki they are
+fetched page by page. A terminal shows the progress if the output is redirected. A time range that is too long
 for the store is fetched in parts. -parallel-duration and -parallel-max-workers fetch several parts at a time, and write them in order.
 -part-path-prefix writes each part to a file. If the download breaks, run it again: it fetches only what is missing, and
 the files named *.incomplete.part: parts with a warning of the store, or whose time had not ended.
@@ -218,7 +219,10 @@ func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r clien
 		r.Limit++
 	}
 	emit := func(page []client.Entry) error {
-		show.End()
+		// The first entries may come with a note.
+		if fetched == 0 || !io.ToFile() {
+			show.End()
+		}
 		if fetched += len(page); q.limit > 0 && fetched > q.limit {
 			page = page[:max(0, len(page)-(fetched-q.limit))]
 		}
@@ -237,7 +241,8 @@ func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r clien
 	if q.workers > 1 && r.End.Sub(r.Start) > time.Duration(q.part) {
 		err = q.parallel(ctx, cl, r, all, show, emit)
 	} else {
-		pages := &pager{client: cl, query: r, batch: q.batch, most: maxPage, stats: all, progress: show.reached}
+		pages := q.pager(cl, r, all)
+		pages.progress = show.reached
 		err = pages.run(ctx, emit)
 	}
 	show.End()

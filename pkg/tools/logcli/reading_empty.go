@@ -92,7 +92,7 @@ func newestInLoki(ctx context.Context, cl *client.Client, query string, end time
 
 	before := client.Range{Query: query, Start: end.Add(-lokiReach), End: end, Limit: 1, Direction: client.Backward}
 	side := search.Side{Searched: before.Start.UnixNano(), Stopped: "try a longer -since"}
-	err := (&pager{client: cl, query: before, batch: 1, most: maxPage}).run(ctx, func(page []client.Entry) error {
+	err := (&pager{client: cl, query: before, batch: 1}).run(ctx, func(page []client.Entry) error {
 		if len(page) > 0 {
 			side = search.Side{Line: page[0].Timestamp}
 		}

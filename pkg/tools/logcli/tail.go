@@ -53,7 +53,7 @@ func (q *query) follow(ctx context.Context, io *cli.IO, cl *client.Client, r cli
 		dial: func(ctx context.Context, r client.TailRequest) (frames, error) { return dialTail(ctx, cl, r) },
 		fetch: func(ctx context.Context, r client.Range, emit func([]client.Entry) error) error {
 			defer io.FlushWarnings()
-			return (&pager{client: cl, query: r, batch: defaultBatch, most: maxPage}).run(ctx, emit)
+			return (&pager{client: cl, query: r, batch: defaultBatch}).run(ctx, emit)
 		},
 		show: p.page, request: r,
 		// A tail has no end, so its notes follow the lines of the past.
