@@ -124,10 +124,13 @@ export interface Explain {
 // ns turns milliseconds into the nanoseconds of the API without losing digits.
 export const ns = (at: number | string) => (typeof at === 'string' ? at : `${Math.round(at)}000000`);
 
+// lineHeaders ask for entries with all of EntryMeta.
+export const lineHeaders = (tags: string) => ({ 'X-Loki-Response-Encoding-Flags': 'categorize-labels,read-requests', 'X-Query-Tags': tags });
+
 export async function queryRange(p: QueryParams, tags: string, signal?: AbortSignal): Promise<QueryAnswer> {
   const res = await request('/loki/api/v1/query_range',
     { query: p.query, start: ns(p.start), end: ns(p.end), limit: p.limit, direction: p.direction, step: p.step, explain: 'true' },
-    { signal, headers: { 'X-Loki-Response-Encoding-Flags': 'categorize-labels,read-requests', 'X-Query-Tags': tags } });
+    { signal, headers: lineHeaders(tags) });
   const body = await res.json();
   const { resultType, result, stats, explain } = body.data;
   const answer: QueryAnswer = { kind: resultType === 'streams' ? 'logs' : 'series', entries: [], series: [], stats: stats ?? {}, explain, warnings: body.warnings ?? [] };

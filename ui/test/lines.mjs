@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
 const { flatten } = await source('api.ts');
-const { allLines, linesAround } = await source('explore/lines/pages.ts');
+const { allLines } = await source('explore/lines/export.ts');
+const { linesAround } = await source('explore/lines/pages.ts');
 
 const entry = (line, structuredMetadata = {}, ts = '1') => ({ ts, line, labels: {}, meta: { structuredMetadata } });
 
@@ -26,19 +27,42 @@ const loader = (times) => async (span, limit) => {
   return { entries: (span.direction === 'backward' ? found.reverse() : found).slice(0, limit), warnings: [] };
 };
 
-async function pages(times, direction) {
-  const all = [];
-  for await (const page of allLines(loader(times), { start: '0', end: '100', direction }, 4, 4)) all.push(page);
-  return [all.flatMap((page) => page.entries.map((e) => +e.line)), all.flatMap((page) => page.warnings)];
+const times = [0, 1, 2, 2, 2, 3, 4, 4, 5, 5, 5, 99];
+
+// exported returns the lines and warnings of a download. send turns the bytes of each export into a response's chunks.
+async function exported(t, direction, send, end = { status: 'complete' }) {
+  let requests = 0;
+  const mock = t.mock.method(globalThis, 'fetch', async (url) => {
+    const { entries } = await loader(times)(Object.fromEntries(new URLSearchParams(url.split('?')[1])));
+    const lines = entries.map((e) => ({ timestamp: e.ts, line: `é${e.line}` }));
+    const text = [{ reached: '0' }, { warning: 'early' }, ...lines, end].map((r) => `${JSON.stringify(r)}\n`).join('');
+    return new Response(ReadableStream.from(send(Buffer.from(text), requests++)));
+  });
+  const parts = [];
+  try {
+    const span = { start: '0', end: '100', direction };
+    for await (const part of allLines('{}', span, new AbortController().signal, 0)) parts.push(part);
+  } finally {
+    mock.mock.restore();
+  }
+  const lines = parts.flatMap((part) => part.entries.map((e) => +e.line.replace('é', '')));
+  return [lines, [...new Set(parts.flatMap((part) => part.warnings))]];
 }
 
-test('pages have each line once, or say that they do not', async () => {
-  const times = [0, 1, 2, 2, 2, 3, 4, 4, 5, 5, 5, 99];
-  assert.deepEqual(await pages(times, 'forward'), [[...times.keys()], []]);
-  assert.deepEqual(await pages(times, 'backward'), [[...times.keys()].reverse(), []]);
-  const [lines, warnings] = await pages([1, 2, 2, 2, 2, 2, 3], 'forward');
-  assert.deepEqual(lines, [0, 1, 2, 3, 4, 6]);
-  assert.match(warnings[0], /some may be missing/);
+test('a download has each line once, wherever its export is cut', async (t) => {
+  for (let at = 0; at < 460; at += 7) {
+    const cutOnce = (bytes, request) => [bytes.subarray(0, at), ...(request ? [bytes.subarray(at)] : [])];
+    assert.deepEqual(await exported(t, 'forward', cutOnce), [[...times.keys()], ['early']]);
+    assert.deepEqual(await exported(t, 'backward', cutOnce), [[...times.keys()].reverse(), ['early']]);
+  }
+});
+
+test('a download that may lack lines says so', async (t) => {
+  const bytewise = (bytes, request) => (request ? [] : [...bytes].map((byte) => Uint8Array.of(byte)));
+  const incomplete = { status: 'incomplete', warnings: ['late'] };
+  assert.deepEqual(await exported(t, 'forward', bytewise, incomplete), [[...times.keys()], ['early', 'late']]);
+  await assert.rejects(exported(t, 'forward', bytewise, {}), /connection to the store broke/);
+  await assert.rejects(exported(t, 'forward', bytewise, { status: 'error', code: 422, error: 'stopped' }), /stopped/);
 });
 
 test('lines of one timestamp keep the order of the answer', () => {

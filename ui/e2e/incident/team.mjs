@@ -45,8 +45,13 @@ test('a download has all lines, and times that a spreadsheet reads', async () =>
 });
 
 test('a download shows its progress, and is stopped', { skip: isFirefox }, async () => {
-  let pages = 0;
-  await page.route(/query_range.*limit=5000/, (route) => pages++ === 0 && route.continue());
+  // The first export is cut short, and the one that resumes it gets no answer.
+  let exports = 0;
+  await page.route(/v1\/export/, async (route) => {
+    if (exports++ > 0) return;
+    const records = (await (await route.fetch()).text()).split('\n').filter((text) => text.startsWith('{"timestamp"'));
+    await route.fulfill({ body: `${records.slice(0, 5000).join('\n')}\n` });
+  });
   await page.getByLabel('Download').selectOption('jsonl');
   await page.getByText('Downloading: 4,999 of 7,200 lines').waitFor();
   await button('Stop').click();

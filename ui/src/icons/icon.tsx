@@ -2,7 +2,7 @@
 // icon says nothing to screen readers: the button around it has a name.
 import {
   ArrowLeft, BellPlus, BellRing, BookOpen, ChartColumn, ChartLine, ChevronDown, ChevronLeft, ChevronRight, ChevronUp, CircleAlert, CircleQuestionMark, Clock, Columns3, Copy, Download, Equal,
-  EqualNot, GitCompareArrows, Info, Layers, LayoutDashboard, Link, ListFilter, Lock, Pause, Pencil, Play, Plus, Quote, Radio, RefreshCw, RotateCcwClock, Search, Server, SkipBack, Square, Star,
+  EqualNot, GitCompareArrows, Info, Layers, LayoutDashboard, Link, ListFilter, Lock, Pause, Pencil, Play, Plus, Radio, RefreshCw, RotateCcwClock, Search, Server, SkipBack, Square, Star,
   SunMoon, Terminal, TextSearch, TextWrap, Timer, Trash2, TriangleAlert, UnfoldVertical, User, Waypoints, X, ZoomIn, ZoomOut,
   ArrowDownWideNarrow, BellOff, Ellipsis, Send, Table2,
 } from 'lucide';
@@ -13,7 +13,7 @@ const icons = {
   'arrow-left': ArrowLeft, 'bell-plus': BellPlus, 'bell-ring': BellRing, 'book-open': BookOpen, 'chart-column': ChartColumn, 'chart-line': ChartLine, 'chevron-down': ChevronDown,
   'chevron-right': ChevronRight, 'chevron-up': ChevronUp, 'circle-alert': CircleAlert, 'circle-question-mark': CircleQuestionMark, clock: Clock, 'columns-3': Columns3, copy: Copy,
   download: Download, equal: Equal, 'equal-not': EqualNot, 'git-compare-arrows': GitCompareArrows, info: Info, layers: Layers, 'layout-dashboard': LayoutDashboard, link: Link,
-  'list-filter': ListFilter, pause: Pause, play: Play, plus: Plus, quote: Quote, radio: Radio, 'refresh-cw': RefreshCw, 'rotate-ccw-clock': RotateCcwClock, search: Search,
+  'list-filter': ListFilter, pause: Pause, play: Play, plus: Plus, radio: Radio, 'refresh-cw': RefreshCw, 'rotate-ccw-clock': RotateCcwClock, search: Search,
   server: Server, 'skip-back': SkipBack, square: Square, star: Star, 'sun-moon': SunMoon, terminal: Terminal, 'text-search': TextSearch, 'text-wrap': TextWrap, timer: Timer,
   'trash-2': Trash2, 'triangle-alert': TriangleAlert, 'unfold-vertical': UnfoldVertical, user: User, waypoints: Waypoints, x: X, 'zoom-in': ZoomIn,
   'chevron-left': ChevronLeft, 'zoom-out': ZoomOut, lock: Lock, pencil: Pencil, 'bell-off': BellOff, send: Send,

@@ -1,10 +1,10 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { queryRange } from '../../api';
 import { Notice } from '../../parts';
 import { count } from '../../units';
 import type { Shown } from '../shown';
 import { download, type Form, headerOf, rowsOf, saveParts } from './download';
-import { allLines, type Load, spanOf } from './pages';
+import { allLines } from './export';
+import { spanOf } from './pages';
 
 // Job is a download that runs, or that has ended with something to say.
 interface Job {
@@ -29,22 +29,24 @@ export function useDownload() {
     current.current?.abort();
     const controller = new AbortController();
     current.current = controller;
-    const load: Load = (span, limit) =>
-      queryRange({ query: shown.query, ...span, limit }, 'Source=ui', controller.signal);
+    // The browser keeps blobs outside the page's heap, and may move them to its disk.
     const parts = [new Blob([headerOf(form, columns)])];
     const state: Job = { form, parts, lines: 0, total, warnings: [], running: true, reason: '' };
     setJob({ ...state });
+    const redraw = setInterval(() => controller.signal.aborted || setJob({ ...state }), 250);
     try {
-      for await (const page of allLines(load, spanOf(shown.start, shown.end, shown.direction), shown.limit)) {
-        parts.push(new Blob([rowsOf(form, page.entries, columns)]));
-        state.lines += page.entries.length;
-        state.warnings = [...new Set([...state.warnings, ...page.warnings])];
-        setJob({ ...state });
+      const span = spanOf(shown.start, shown.end, shown.direction);
+      for await (const { entries, warnings } of allLines(shown.query, span, controller.signal)) {
+        parts.push(new Blob([rowsOf(form, entries, columns)]));
+        state.lines += entries.length;
+        state.warnings = [...new Set([...state.warnings, ...warnings])];
       }
-      saveParts('logs', form, parts);
+      saveParts(state.warnings.length ? 'logs-incomplete' : 'logs', form, parts);
     } catch (error) {
       state.reason = controller.signal.aborted ? 'It was cancelled.' : (error as Error).message;
     }
+    clearInterval(redraw);
+    controller.abort();
     if (current.current !== controller) return;
     setJob(state.reason || state.warnings.length ? { ...state, running: false } : null);
   };
