@@ -136,6 +136,8 @@ data:
         proxy_http_version 1.1;
         proxy_set_header Host $http_host;
         proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+        # A client of HTTP/1.0 cannot see that an export was cut short, so members must know of it.
+        proxy_set_header Via "$server_protocol nginx";
         proxy_set_header Upgrade $http_upgrade;
         proxy_set_header Connection $connection_upgrade;
         proxy_buffering off;
@@ -237,7 +239,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: 23ea7b481ca123930e93fc914f8a8166165229c2ea2d1a225df5415cd9c1aa8e
+        checksum/config: ad2d8f13e032d159cf8c3596e8114a1ab2262f8fb69313d6c249e6e6a80b5d87
     spec:
       automountServiceAccountToken: false
       affinity:

@@ -173,6 +173,8 @@ data:
         proxy_http_version 1.1;
         proxy_set_header Host $http_host;
         proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+        # A client of HTTP/1.0 cannot see that an export was cut short, so members must know of it.
+        proxy_set_header Via "$server_protocol nginx";
         proxy_set_header Upgrade $http_upgrade;
         proxy_set_header Connection $connection_upgrade;
         proxy_buffering off;
@@ -189,7 +191,7 @@ data:
           proxy_pass http://$members:3100;
           proxy_next_upstream_timeout 0;
         }
-        location ~ ^(/loki/api/v1/query|/loki/api/v1/query_range|/loki/api/v1/labels|/loki/api/v1/label|/loki/api/v1/series|/loki/api/v1/index|/loki/api/v1/patterns|/loki/api/v1/tail|/loki/api/v1/detected_labels|/loki/api/v1/detected_fields|/loki/api/v1/detected_field|/api/prom/query|/api/prom/label|/api/prom/series|/api/prom/tail|/logstore/api/v1/changed|/logstore/api/v1/search|/logstore/api/v1/services|/logstore/api/v1/nearest|/mcp)(/|$) {
+        location ~ ^(/loki/api/v1/query|/loki/api/v1/query_range|/loki/api/v1/labels|/loki/api/v1/label|/loki/api/v1/series|/loki/api/v1/index|/loki/api/v1/patterns|/loki/api/v1/tail|/loki/api/v1/detected_labels|/loki/api/v1/detected_fields|/loki/api/v1/detected_field|/api/prom/query|/api/prom/label|/api/prom/series|/api/prom/tail|/logstore/api/v1/changed|/logstore/api/v1/export|/logstore/api/v1/search|/logstore/api/v1/services|/logstore/api/v1/nearest|/mcp)(/|$) {
           set $readers logs-logstore-read.logs.svc.cluster.local;
           proxy_pass http://$readers:3100;
           error_page 502 504 = @members;
@@ -300,7 +302,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: 06121b811bcfc57bae5d441c1f7f604948ee5e8ce0d9929677f80ab4fcd90f9a
+        checksum/config: 4c274febed7e779a8d91551cdbb17822a3c4b789f71facf50d812e8842dc09b6
     spec:
       automountServiceAccountToken: false
       affinity:

@@ -160,6 +160,8 @@ data:
         proxy_http_version 1.1;
         proxy_set_header Host $http_host;
         proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+        # A client of HTTP/1.0 cannot see that an export was cut short, so members must know of it.
+        proxy_set_header Via "$server_protocol nginx";
         proxy_set_header Upgrade $http_upgrade;
         proxy_set_header Connection $connection_upgrade;
         proxy_buffering off;
@@ -259,7 +261,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: 21dbb6ead3880bedf4ad99f2e039263c3886f53ecc10b561af321adb239d6bdd
+        checksum/config: f8d1095a6994282f6ec88bd49eae042820d5a95c41070f93098b6df513652717
     spec:
       automountServiceAccountToken: false
       affinity:

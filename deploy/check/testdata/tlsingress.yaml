@@ -514,6 +514,9 @@ spec:
           - path: /logstore/api/v1/changed
             pathType: Prefix
             backend: {service: {name: logs-logstore-read, port: {name: http}}}
+          - path: /logstore/api/v1/export
+            pathType: Prefix
+            backend: {service: {name: logs-logstore-read, port: {name: http}}}
           - path: /logstore/api/v1/search
             pathType: Prefix
             backend: {service: {name: logs-logstore-read, port: {name: http}}}

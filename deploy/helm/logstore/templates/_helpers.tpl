@@ -22,7 +22,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- range list "query" "query_range" "labels" "label" "series" "index" "patterns" "tail" "detected_labels" "detected_fields" "detected_field" -}}
 /loki/api/v1/{{ . }}{{ " " }}
 {{- end -}}
-/api/prom/query /api/prom/label /api/prom/series /api/prom/tail /logstore/api/v1/changed /logstore/api/v1/search /logstore/api/v1/services /logstore/api/v1/nearest /mcp
+/api/prom/query /api/prom/label /api/prom/series /api/prom/tail /logstore/api/v1/changed /logstore/api/v1/export /logstore/api/v1/search /logstore/api/v1/services /logstore/api/v1/nearest /mcp
 {{- end -}}
 
 {{/* Whether an ingress passes requests to pods that speak TLS. The gateway speaks plain HTTP. */}}

@@ -24,6 +24,8 @@ http {
     proxy_http_version 1.1;
     proxy_set_header Host $http_host;
     proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+    # A client of HTTP/1.0 cannot see that an export was cut short, so members must know of it.
+    proxy_set_header Via "$server_protocol nginx";
     proxy_set_header Upgrade $http_upgrade;
     proxy_set_header Connection $connection_upgrade;
     proxy_buffering off;
