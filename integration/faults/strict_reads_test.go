@@ -39,6 +39,7 @@ func readWith(t *testing.T, p *harness.Process, path string, at time.Time, heade
 		"start":   {fmt.Sprint(at.Add(-30 * time.Minute).UnixNano())},
 		"end":     {fmt.Sprint(at.Add(30 * time.Minute).UnixNano())},
 	}
+	params.Set("incomplete", "ok") // Without it, an export is always strict.
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, p.URL+path+"?"+params.Encode(), nil)
 	require.NoError(t, err)
 	maps.Copy(req.Header, header)

@@ -7,8 +7,10 @@ type Kind int
 
 // The kinds of caches, by what a miss costs.
 const (
+	// Blocks are decoded blocks for the next pages of log queries.
+	Blocks Kind = iota
 	// Columns are fields that parsers extracted from lines.
-	Columns Kind = iota
+	Columns
 	// SkipIndexes are the skip indexes of chunks.
 	SkipIndexes
 	// IndexCopies are copies of the index files in the bucket.
@@ -18,7 +20,9 @@ const (
 )
 
 // String returns the name of the kind in metrics and reports.
-func (k Kind) String() string { return [...]string{"columns", "skip_indexes", "index_copies"}[k] }
+func (k Kind) String() string {
+	return [...]string{"blocks", "columns", "skip_indexes", "index_copies"}[k]
+}
 
 // Account has the bytes that one cache holds on its volume. It is safe for concurrent use.
 type Account struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// disk is a volume of 1000 bytes with three caches, which give back exactly what they are asked for.
+// disk is a volume of 1000 bytes with four caches, which give back exactly what they are asked for.
 type disk struct {
 	*Budget
 	dir      string
@@ -26,9 +26,9 @@ func newDisk(t *testing.T) *disk {
 	d := &disk{dir: t.TempDir(), registry: prometheus.NewRegistry()}
 	d.Budget = New(Deps{Registerer: d.registry, Space: func(string) (int64, int64, error) {
 		held := d.held()
-		return d.others.Load() + held[0] + held[1] + held[2], 1000, nil
+		return d.others.Load() + held[0] + held[1] + held[2] + held[3], 1000, nil
 	}})
-	for _, kind := range []Kind{IndexCopies, Columns, SkipIndexes} {
+	for _, kind := range []Kind{IndexCopies, Columns, Blocks, SkipIndexes} {
 		d.accounts[kind] = d.Cache(kind, filepath.Join(d.dir, kind.String()), func(bytes int64) {
 			d.accounts[kind].Return(min(bytes, d.held()[kind]))
 		})
@@ -94,10 +94,10 @@ func TestCachesGiveWay(t *testing.T) {
 		require.True(t, d.accounts[SkipIndexes].Take(300))
 		require.True(t, d.accounts[IndexCopies].Take(200))
 		require.False(t, d.accounts[Columns].Take(1))
-		require.Equal(t, [...]int64{250, 300, 200}, d.held())
+		require.Equal(t, [...]int64{0, 250, 300, 200}, d.held())
 		d.others.Store(300)
 		time.Sleep(2 * trimPeriod)
-		require.Equal(t, [...]int64{0, 250, 200}, d.held())
+		require.Equal(t, [...]int64{0, 0, 250, 200}, d.held())
 	})
 }
 
@@ -153,7 +153,7 @@ func TestReports(t *testing.T) {
 			got[u.Name] = u.Bytes
 		}
 		require.Equal(t, map[string]int64{
-			"wal": wal, "hints": hints, "columns": 10, "skip_indexes": 0, "index_copies": 0, Other: 7,
+			"wal": wal, "hints": hints, "blocks": 0, "columns": 10, "skip_indexes": 0, "index_copies": 0, Other: 7,
 		}, got)
 		families, err := d.registry.Gather()
 		require.NoError(t, err)

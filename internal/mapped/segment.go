@@ -1,6 +1,10 @@
 package mapped
 
-import "sync/atomic"
+import (
+	"errors"
+	"os"
+	"sync/atomic"
+)
 
 // Segment is memory for consecutive records. Written records never change. A file is unmapped when its ring has evicted
 // it and its last reader has unpinned it.
@@ -48,4 +52,17 @@ func (s *Segment) write(b []byte, at int) error {
 	}
 	_, err := s.file.file.WriteAt(b, int64(at))
 	return err
+}
+
+// Copy fills dst with the bytes at an offset of a pinned segment. Unlike a read of Data, it adds nothing to the
+// resident memory of the process.
+func (s *Segment) Copy(dst []byte, at int) error {
+	if s.file != nil {
+		// The file is closed after its contents have moved to memory.
+		if _, err := s.file.file.ReadAt(dst, int64(at)); !errors.Is(err, os.ErrClosed) {
+			return err
+		}
+	}
+	copy(dst, s.Data[at:])
+	return nil
 }

@@ -105,9 +105,19 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 		in.fail(badRequest("incomplete must be ok or absent, not %q", truncate.Short(incomplete)))
 	case opts.text && (incomplete != "" || opts.explain):
 		in.fail(badRequest("text has no place for warnings or an explanation: use format=jsonl"))
-	case opts.text && !r.ProtoAtLeast(1, 1):
+	case opts.text && passesHTTP10(r):
 		in.fail(badRequest("over HTTP/1.0, text that is cut short would look complete: use format=jsonl, " +
 			"or HTTP/1.1 (in nginx: proxy_http_version 1.1)"))
 	}
 	return req, opts, in.err
+}
+
+// passesHTTP10 reports whether a request has used HTTP/1.0 on its way, as far as proxies tell.
+func passesHTTP10(r *http.Request) bool {
+	for hop := range strings.SplitSeq(strings.Join(r.Header.Values("Via"), ","), ",") {
+		if strings.HasPrefix(strings.TrimPrefix(strings.TrimSpace(hop), "HTTP/"), "1.0 ") {
+			return true
+		}
+	}
+	return !r.ProtoAtLeast(1, 1)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/iolock"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
@@ -37,7 +38,7 @@ type exportWriter struct {
 	categorize bool
 
 	// mu serializes the writes of pages and heartbeats. It is not needed after stopHeartbeat.
-	mu sync.Mutex
+	mu iolock.Mutex
 	encoder
 	body exportBody
 	// heartbeat is nil for text, and once it is stopped.

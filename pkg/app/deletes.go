@@ -45,7 +45,7 @@ func (a *App) newDeletes() (err error) {
 // purgeCaches empties the caches on the disk that have values of lines. Copies of index files go with their objects.
 func (a *App) purgeCaches() {
 	a.store.SkipIndexes().ClearCache()
-	a.querier.ClearColumns()
+	a.querier.ClearCaches()
 }
 
 // hideDeleted filters out the lines of delete requests that are not applied yet.

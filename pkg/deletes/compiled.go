@@ -63,7 +63,7 @@ func (c *compiledParts) get(name string, p Part, levels levelRules) (f *Filter, 
 		c.queries[key] = q
 	}
 	if q.first != nil {
-		f = &Filter{Part: p, matchers: q.first.matchers, pipe: q.first.pipe}
+		f = &Filter{Part: p, matchers: q.first.matchers, pipe: q.first.pipe, pipeID: q.first.pipeID}
 		f.First, f.Last = p.Bounds()
 	}
 	c.parts[name] = compiledPart{filter: f, query: q}

@@ -2,6 +2,7 @@ package deletes
 
 import (
 	"fmt"
+	"sync/atomic"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -20,7 +21,11 @@ type Filter struct {
 	matchers labels.Selector
 	// pipe is nil if all lines of the streams are deleted.
 	pipe *pipeline.Pipeline
+	// pipeID identifies pipe in this process. It is 0 without one.
+	pipeID uint64
 }
+
+var lastPipeID atomic.Uint64
 
 // NewFilter compiles a part that sees only the levels that are stored. A Store also gives its filters the others.
 func NewFilter(p Part) (*Filter, error) { return newFilter(p, storedLevels) }
@@ -55,6 +60,7 @@ func compileFilter(p Part, q *syntax.LogQuery, levels levelRules) (*Filter, erro
 		if f.pipe, err = pipeline.Build(q.Stages); err != nil {
 			return nil, fmt.Errorf("cannot read the query of delete request %s: %w", p.Name(), err)
 		}
+		f.pipeID = lastPipeID.Add(1)
 		if pipeline.NamesLevel(q) {
 			f.pipe = f.pipe.WithLevels(levels(p.Tenant))
 		}

@@ -2,6 +2,7 @@ package deletes
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -58,6 +59,17 @@ func (c *maskedChunk) Bounds() (first, last int64) { return c.stored.Bounds() }
 
 // Ref implements logql.LazyChunk. The object in the bucket has the hidden entries, too.
 func (c *maskedChunk) Ref() (ref model.ChunkRef, ok bool) { return ref, false }
+
+// MaskedRef implements logql.MaskedRef.
+func (c *maskedChunk) MaskedRef() (ref model.ChunkRef, mask string, ok bool) {
+	var text []byte
+	for _, f := range c.mask.filters {
+		text = binary.AppendVarint(binary.AppendVarint(text, f.First), f.Last)
+		text = binary.AppendUvarint(text, f.pipeID)
+	}
+	ref, ok = c.stored.Ref()
+	return ref, string(text), ok
+}
 
 // Mask implements logql.LazyChunk.
 func (c *maskedChunk) Mask() logql.Mask { return &c.mask }

@@ -1,6 +1,9 @@
 package logql
 
-import "logstore/pkg/format/skipindex"
+import (
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+)
 
 // Mask describes the entries that a chunk hides: those of pending delete requests, and those older than the lookback.
 //
@@ -16,4 +19,10 @@ type Mask interface {
 	Touches(b *skipindex.Block) bool
 	// Covers reports whether all entries from first to last, both inclusive, are hidden.
 	Covers(first, last int64) bool
+}
+
+// MaskedRef is a chunk with a mask that can name its visible entries, for caches within the process.
+type MaskedRef interface {
+	// MaskedRef returns LazyChunk.Ref of the stored chunk, and a text that is equal only for masks that hide the same.
+	MaskedRef() (ref model.ChunkRef, mask string, ok bool)
 }

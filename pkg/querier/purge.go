@@ -1,4 +1,7 @@
 package querier
 
-// ClearColumns empties the cache of columns, which has values of lines.
-func (q *Querier) ClearColumns() { q.engine.Columns.Clear() }
+// ClearCaches empties the caches of columns and of blocks, which have the contents of lines.
+func (q *Querier) ClearCaches() {
+	q.engine.Columns.Clear()
+	q.engine.Blocks.Clear()
+}

@@ -163,7 +163,7 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 		cfg:      cfg,
 		deps:     deps,
 		source:   labelpolicy.Restrict(fanout.Union(deps.Sources...)),
-		engine:   &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer), Pool: deps.Pool},
+		engine:   &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer), Blocks: newBlockCache(cfg.Columns), Pool: deps.Pool},
 		metrics:  newMetrics(deps.Registerer),
 		now:      now,
 		queue:    schedule.NewQueue(cfg.MaxConcurrent, cfg.MaxWaiting, deps.Memory, deps.Registerer),

@@ -133,10 +133,15 @@ func (d *Duplicates) Forget() {
 // Hash returns a hash of the identity of entry i of a batch, without its timestamp.
 func (d *Duplicates) Hash(b *Batch, i int) uint64 {
 	d.pairs = b.Metadata(i, d.pairs[:0])
-	if !slices.ContainsFunc(d.pairs, identifies) {
-		return xxhash.Sum64(b.Line(i))
+	return d.HashOf(b.Line(i), d.pairs)
+}
+
+// HashOf is Hash for a line and its metadata, as Batch.Metadata returns it.
+func (d *Duplicates) HashOf(line []byte, metadata []model.Pair) uint64 {
+	if !slices.ContainsFunc(metadata, identifies) {
+		return xxhash.Sum64(line)
 	}
-	d.identity = AppendIdentity(d.identity[:0], b.Line(i), d.pairs)
+	d.identity = AppendIdentity(d.identity[:0], line, metadata)
 	return ^xxhash.Sum64(d.identity) // Inverted, so that it differs from the hash of a line with these very bytes.
 }
 

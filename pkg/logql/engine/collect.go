@@ -20,6 +20,8 @@ type entry struct {
 	ts     int64
 	// place orders entries of one stream that have the same time.
 	place entryPosition
+	// unique is set if the stream surely has no other entry of that time. The hashes are not set then.
+	unique bool
 	// hash is that of the stored entry's identity, to find repeats.
 	hash uint64
 	// lineHash is the hash of the stored line alone (cutBlocks).
@@ -127,6 +129,9 @@ func (e *entry) repeatKey() repeatKey { return repeatKey{e.stream, e.ts, e.hash}
 
 // repeat reports whether an entry is a duplicate, and records it.
 func (p *firstPositions) repeat(e *entry) bool {
+	if e.unique {
+		return false
+	}
 	key := e.repeatKey()
 	first, repeat := p.first[key]
 	p.repeated = p.repeated || repeat
@@ -147,6 +152,9 @@ func (p *firstPositions) settle(entries []entry) {
 	}
 	for i := range entries {
 		e := &entries[i]
+		if e.unique {
+			continue
+		}
 		first := p.first[e.repeatKey()]
 		e.place, e.line, e.res = first.place, first.line, first.res
 	}
@@ -171,6 +179,12 @@ func newTopEntries(o order, limit int, acct *memTracker) *topEntries {
 	b := &topEntries{order: o, limit: limit, acct: acct, seen: newPlaces()}
 	b.limitAt.Store(o.worst())
 	return b
+}
+
+// expect makes room for about so many entries.
+func (b *topEntries) expect(entries float64) {
+	const most = 1 << 16
+	b.entries = slices.Grow(b.entries, int(min(entries, float64(b.limit)+1, most)))
 }
 
 func (b *topEntries) Len() int { return len(b.entries) }
@@ -255,13 +269,26 @@ func (b *topEntries) perBlock() int    { return b.limit }
 
 func (b *topEntries) result() []*entry {
 	b.seen.settle(b.entries)
-	// Entries are large, and with ties they may be many more than the limit. So only pointers are sorted.
-	sorted := make([]*entry, len(b.entries))
-	for i := range sorted {
-		sorted[i] = &b.entries[i]
+	// Entries are large, and with ties they may be many more than the limit. So only keys are sorted.
+	type key struct {
+		ts    int64
+		index int
 	}
-	slices.SortFunc(sorted, b.order.compare)
-	return sorted[:min(b.limit, len(sorted))]
+	keys := make([]key, len(b.entries))
+	for i := range keys {
+		keys[i] = key{b.entries[i].ts, i}
+	}
+	slices.SortFunc(keys, func(x, y key) int {
+		if x.ts != y.ts {
+			return b.order.directed(cmp.Compare(x.ts, y.ts))
+		}
+		return b.order.compare(&b.entries[x.index], &b.entries[y.index])
+	})
+	sorted := make([]*entry, min(b.limit, len(keys)))
+	for i := range sorted {
+		sorted[i] = &b.entries[keys[i].index]
+	}
+	return sorted
 }
 
 // intervalSampler is the collector that leaves at least interval between an entry and the next, over all streams together.

@@ -10,6 +10,7 @@ import (
 	"logstore/internal/mapped"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockcache"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
@@ -38,6 +39,8 @@ type Limits struct {
 type Engine struct {
 	// Columns caches what queries extract from lines; nil: nothing is cached.
 	Columns *columns.Cache
+	// Blocks caches decoded blocks for the next pages of log queries; nil: nothing is cached.
+	Blocks *blockcache.Cache
 	// Pool bounds the workers of all runs together; nil: only each run is bounded.
 	Pool *cpupool.Pool
 }
@@ -46,6 +49,7 @@ type Engine struct {
 type query struct {
 	src     logql.Queryable
 	columns *columns.Cache
+	blocks  *blockcache.Cache
 	// pins hold the cached skip indexes and columns that the run reads. Its result must not point into them.
 	pins    *mapped.Pins
 	common  Query
@@ -70,7 +74,7 @@ const maxOpeners = 32
 func (e *Engine) Run(ctx context.Context, src logql.Queryable, req Request, lim Limits) (Result, error) {
 	started := time.Now()
 	defer e.Columns.Enter()()
-	q := &query{src: src, columns: e.Columns, common: req.Common(), lim: lim, workers: runtime.GOMAXPROCS(0)}
+	q := &query{src: src, columns: e.Columns, blocks: e.Blocks, common: req.Common(), lim: lim, workers: runtime.GOMAXPROCS(0)}
 	q.pins = new(mapped.Pins)
 	defer q.pins.Release()
 	ctx = e.Pool.Enter(ctx)

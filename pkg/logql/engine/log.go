@@ -3,6 +3,7 @@ package engine
 import (
 	"container/heap"
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"sync"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/blockcache"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
@@ -23,6 +26,8 @@ type logItem struct {
 	stream    *stream
 	chunk     *blockplan.Chunk
 	position  chunkPosition
+	// opened is set for a block of a chunk without a block index.
+	opened *chunk.Chunk
 	// steps are nil for a chunk.
 	steps []blockplan.Step
 	// kept are the entries that may pass, by the number of the block. Other blocks have all of theirs.
@@ -40,6 +45,14 @@ type logItem struct {
 	// ahead is set for an item that is opened beyond the few that are always allowed, with so many bytes of memory.
 	ahead bool
 	spare int32
+}
+
+// keptEntries returns the entries of a block's item that may pass.
+func (item *logItem) keptEntries() entrySet {
+	if s := &item.steps[0]; s.Access == blockplan.Columns {
+		return item.kept[s.Number]
+	}
+	return nil
 }
 
 // itemBytes is the memory of an item.
@@ -82,6 +95,8 @@ type logRun struct {
 	collector collector
 	// columns selects the entries that may pass; nil if there is no such filter.
 	columns *columnFilter
+	// cache is nil if the run does not use the block cache.
+	cache *logCache
 	// eager is set if blocks are read although chunks with a better edge are not open yet: most lines will be dropped,
 	// so the result will not be complete soon and waiting would be idle.
 	eager bool
@@ -109,6 +124,15 @@ type logOutcome struct {
 }
 
 func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery, req *LogRequest) (Value, error) {
+	value, err := q.tryLog(ctx, expr, req)
+	if errors.Is(err, blockcache.ErrUnusable) {
+		q.blocks = nil
+		return q.tryLog(ctx, expr, req)
+	}
+	return value, err
+}
+
+func (q *query) tryLog(ctx context.Context, expr *syntax.LogQuery, req *LogRequest) (Value, error) {
 	pipe, err := pipeline.Build(expr.Stages)
 	if err != nil {
 		return nil, buildError(err)
@@ -164,9 +188,15 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery, req *LogReque
 	for _, s := range streams {
 		r.chunks.items = r.appendChunks(r.chunks.items, s)
 	}
-	heap.Init(&r.chunks)
 	ctx, r.stop = context.WithCancel(ctx)
 	defer r.stop()
+	if r.cache = r.newLogCache(ctx); r.cache != nil {
+		defer r.cache.Close()
+		if err := r.readRounds(ctx, r.takeCached(), top); err != nil {
+			return nil, err
+		}
+	}
+	heap.Init(&r.chunks)
 	var goroutines sync.WaitGroup
 	r.pool = newWorkerPool(func(work func() error) { goroutines.Go(func() { _ = work() }) })
 	defer goroutines.Wait()
@@ -384,9 +414,11 @@ func drop(items []logItem, item *logItem) []logItem {
 
 // value groups the entries by their labels.
 func (r *logRun) value(entries []*entry) Streams {
-	byResult := map[*pipeline.Result]int{}
-	var numbers LabelNumbers
-	streams := Streams{}
+	expected := min(len(entries), int(r.q.acct.streams.Load()))
+	byResult := make(map[*pipeline.Result]int, expected)
+	numbers := LabelNumbers{numbers: make(map[labels.Labels]int, expected)}
+	streams, sizes := make(Streams, 0, expected), make([]int, 0, expected)
+	streamOf := make([]int32, len(entries))
 	for i, e := range entries {
 		at, known := byResult[e.res]
 		if !known {
@@ -395,11 +427,18 @@ func (r *logRun) value(entries []*entry) Streams {
 				l = e.res.Stream
 			}
 			if at, known = numbers.Of(l); !known {
-				streams = append(streams, LogStream{Labels: l})
+				streams, sizes = append(streams, LogStream{Labels: l}), append(sizes, 0)
 			}
 			byResult[e.res] = at
 		}
-		s := &streams[at]
+		streamOf[i] = int32(at)
+		sizes[at]++
+	}
+	for at, size := range sizes {
+		streams[at].Entries = make([]LogEntry, 0, size)
+	}
+	for i, e := range entries {
+		s := &streams[streamOf[i]]
 		out := LogEntry{Timestamp: e.ts, Line: e.line}
 		if r.req.Categorize {
 			out.Metadata, out.Parsed = e.res.Metadata, e.res.Parsed

@@ -42,6 +42,9 @@ func (r *logRun) takeOpened(o *logOutcome) error {
 	case o.plan.Index != nil:
 		return r.takePlan(item, &o.plan)
 	case o.plan.Opened != nil:
+		if err := r.dropServed(&item, &o.plan); err != nil {
+			return err
+		}
 		if err := r.countPlan(o.plan.Steps); err != nil {
 			return err
 		}
@@ -53,7 +56,8 @@ func (r *logRun) takeOpened(o *logOutcome) error {
 	for i := range o.plan.Steps {
 		s := &o.plan.Steps[i]
 		block := logItem{stream: item.stream, steps: o.plan.Steps[i : i+1], kept: item.kept, lines: s.Block.Entries}
-		block.position = item.position
+		block.chunk, block.opened, block.position = item.chunk, o.plan.Opened, item.position
+		block.needsSequence = item.needsSequence
 		if item.needsSequence {
 			block.position.sequence = s.Sequence
 		}
@@ -84,6 +88,9 @@ const (
 
 // takePlan queues the blocks of a chunk that may hold what is wanted.
 func (r *logRun) takePlan(item logItem, plan *blockplan.Plan) error {
+	if err := r.dropServed(&item, plan); err != nil {
+		return err
+	}
 	r.q.acct.skipped.Add(int64(plan.RuledOut))
 	steps, kept := r.filterSteps(item.stream, plan.Steps)
 	if err := r.countPlan(steps); err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/logql/blockplan"
+	"logstore/pkg/logql/blockcache"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )
@@ -26,6 +26,7 @@ type logReader struct {
 	sel     []pipeline.Selected
 	meta    []model.Pair
 	entries []entry
+	cached  blockcache.Range
 	// filter is nil if the query does not begin with label filters.
 	filter *pipeline.MetadataFilter
 	// distinct counts the entries without their copies.
@@ -60,19 +61,38 @@ const (
 	maxRun   = 8192
 )
 
-// read returns the entries of the block that pass, in order, as far as they may be wanted. The slice is the reader's
-// own.
-func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
+// acquire waits for a processor.
+func (r *logReader) acquire(ctx context.Context) error {
 	if r.slot == nil {
 		r.slot = cpupool.NewSlot(ctx)
 	}
-	if err := r.slot.Acquire(); err != nil {
+	return r.slot.Acquire()
+}
+
+// reset prepares the reader for another block.
+func (r *logReader) reset() {
+	r.seen, r.held, r.made, r.last = 0, 0, 0, nil
+	r.distinct, r.unreadTies, r.entries = 0, r.unreadTies[:0], r.entries[:0]
+	clear(r.counted)
+}
+
+// bind returns the pipeline for the entries of a stream.
+func (r *logReader) bind(s *stream) *pipeline.Stream {
+	return r.bound.get(s, func() *pipeline.Stream { return r.run.pipe.ForStream(s.labels).WithSlot(r.slot) })
+}
+
+// read returns the entries of the block that pass, in order, as far as they may be wanted. The slice is the reader's
+// own.
+func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
+	if err := r.acquire(ctx); err != nil {
 		return nil, err
 	}
 	defer r.slot.Release()
-	r.seen, r.held, r.made, r.last = 0, 0, 0, nil
-	r.distinct, r.unreadTies = 0, r.unreadTies[:0]
-	clear(r.counted)
+	r.reset()
+	if cached, ok := r.run.findUnflushed(&item); ok {
+		err := r.readCached(&cached, r.run.cache.end)
+		return r.entries, err
+	}
 	r.batch = chunk.GetBatch()
 	defer func() {
 		chunk.PutBatch(r.batch)
@@ -87,14 +107,15 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 	if !pipe.MayMatch(r.slot, r.batch) {
 		acct.lines.Add(int64(item.lines))
 		r.seen = item.lines
+		r.cacheBlock(&item, pipe)
 		return nil, r.slot.Err()
 	}
 	if err := r.batch.Decode(); err != nil {
 		return nil, err
 	}
+	r.cacheBlock(&item, pipe)
 	from, to := r.bounds(r.batch.Ts)
 	acct.lines.Add(int64(to - from))
-	r.entries = r.entries[:0]
 	r.dupes.Reset()
 	limit := r.run.collector.perBlock()
 	if item.allTies {
@@ -152,12 +173,8 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 	if len(r.sel) == 0 {
 		return -1, nil
 	}
-	bound := r.bound.get(item.stream, func() *pipeline.Stream { return r.run.pipe.ForStream(item.stream.labels).WithSlot(r.slot) })
+	bound, kept := r.bind(item.stream), item.keptEntries()
 	threshold := r.run.collector.threshold()
-	var kept entrySet
-	if s := &item.steps[0]; s.Access == blockplan.Columns {
-		kept = item.kept[s.Number]
-	}
 	backward := model.Direction(r.run.order) == model.Backward
 	mayPass := r.filter.ForBatch(r.slot, item.stream.labels, r.batch)
 	for _, index := range r.sel {
@@ -190,11 +207,8 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 			continue
 		}
 		size := r.sizeOf(line, res)
-		if r.made += size; r.made > countAt {
-			if err := r.run.q.acct.hold(r.made); err != nil {
-				return -1, err
-			}
-			r.held, r.made = r.held+r.made, 0
+		if err := r.count(size); err != nil {
+			return -1, err
 		}
 		r.entries = append(r.entries, entry{
 			stream: item.stream, ts: ts, place: entryPosition{item.position, int32(item.steps[0].Number), int32(index)},
@@ -216,6 +230,17 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 
 // countAt is how many bytes a reader makes before it counts them.
 const countAt = 256 << 10
+
+// count counts the memory of an entry.
+func (r *logReader) count(size int64) error {
+	if r.made += size; r.made > countAt {
+		if err := r.run.q.acct.hold(r.made); err != nil {
+			return err
+		}
+		r.held, r.made = r.held+r.made, 0
+	}
+	return nil
+}
 
 // sizeOf is what an entry takes. Labels are shared by the entries that have them, so they count with the first one of
 // the block.
