@@ -35,7 +35,8 @@
 //
 // Half of the queries have a search. A query is asked until the columns that are built on demand have answered it, and
 // then the results cache (repeat_test.go). Some queries are repeated under a label policy or for all tenants, or are
-// followed by a count of distinct values or by alerts with lines (viewer_test.go, alert_test.go).
+// followed by a count of distinct values or by alerts with lines (viewer_test.go, alert_test.go). A third of the
+// listings of all lines are exports (export_route_test.go).
 //
 // All members are real instances of package app. They run in one process on virtual time (testing/synctest), so a
 // wait of minutes costs little. Their network, their bucket and their Redis are in memory. Each disk is a tmpfs.

@@ -114,7 +114,9 @@ func (d *drawer) storedColumns() {
 	q = &Query{Kind: kindInstant, Tenant: tenants[0], Window: shopWindow, Text: withoutErrors}
 	d.add(Op{Kind: opAsk, Members: member, Query: q, N: 2})
 	d.askOtherRoutes()
+	d.askInPages(tenants[0], shopPages...)
 	d.deleteFromShop()
+	d.askInPages(tenants[0], shopPages...)
 	d.resentAfterUpgrade()
 }
 
@@ -164,6 +166,7 @@ func (d *drawer) largeBlocks() {
 		}
 	}
 	ask()
+	d.askInPages(tenant, "{source=`words`}", "{source=~`words|pods`} != `zzz`")
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval})
 	ask()
 	d.askMoved(tenant)

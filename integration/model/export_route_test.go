@@ -75,13 +75,16 @@ func (w *world) get(m *member, tenant, path string, params url.Values) response 
 	return r
 }
 
-// askInPages asks for the shop's lines in pages that begin within the same blocks, and then exports them.
-func (d *drawer) askInPages() {
+// shopPages are queries over the lines of the shop.
+var shopPages = []string{"{app=~`.+`}", "{source=`logfmt`} != `placed` | logfmt | n > 100"}
+
+// askInPages asks for pages that begin within the same blocks of the second minute, and then for an export.
+func (d *drawer) askInPages(tenant string, texts ...string) {
 	ask := func(q Query) { d.add(Op{Kind: opAsk, Members: d.all()[:1], Query: &q, N: 1}) }
-	for i, text := range []string{"{app=~`.+`}", "{source=`logfmt`} != `placed` | logfmt | n > 100"} {
-		q := Query{Kind: kindLogs, Tenant: tenants[0], Window: shopWindow, Text: text, Limit: 40, Backward: i == 1}
-		for page := range time.Duration(5) {
-			q.Skip, q.Until = 3*time.Minute+(50+page)*time.Second, 6*time.Minute-(20+page)*time.Second
+	for i, text := range texts {
+		q := Query{Kind: kindLogs, Tenant: tenant, Window: shopWindow, Text: text, Limit: 40, Backward: i%2 == 1}
+		for page := range time.Duration(7) {
+			q.Skip, q.Until = (70+page)*time.Second, (110-page)*time.Second
 			ask(q)
 		}
 		q.Skip, q.Until, q.Limit, q.Exported = 0, 0, allLines, true

@@ -128,6 +128,8 @@ type Query struct {
 	Step     time.Duration `json:",omitempty"`
 	Limit    int           `json:",omitempty"`
 	Backward bool          `json:",omitempty"`
+	// Exported sends a log query to the route of exports.
+	Exported bool `json:",omitempty"`
 	// Unflushed is set if the history flushes no selected line before the query.
 	Unflushed bool `json:",omitempty"`
 }

@@ -50,7 +50,7 @@ func (l *line) String() string {
 // read sends a request that reads, and reports whether the answer is complete.
 func (w *world) read(m *member, tenant, path string, params url.Values) (r response, complete bool) {
 	demanded := w.mustBeComplete(m)
-	r = w.send(m, tenant, http.MethodGet, "/loki/api/v1/"+path, params, nil)
+	r = w.get(m, tenant, path, params)
 	if demanded = demanded && w.mustBeComplete(m); demanded && w.episode.faults&classSilence != 0 && !w.calm() {
 		w.count("answers demanded beside a silent member")
 	}
@@ -117,6 +117,9 @@ func (w *world) params(q *Query) (p difftest.Params, path string, values url.Val
 		from, to = w.cfg.bounds(q)
 		values.Set("limit", strconv.Itoa(q.Limit))
 		values.Set("direction", "forward")
+		if q.Exported {
+			path = exportRoute
+		}
 		if q.Backward {
 			p.Direction = pkgmodel.Backward
 			values.Set("direction", "backward")
@@ -206,6 +209,9 @@ func (w *world) newListing(viewer string, window int) listing {
 // list asks a member for all lines of a window, and judges them.
 func (w *world) list(m *member, viewer string, window int) (visible []*line, complete bool) {
 	q := w.newListing(viewer, window)
+	if w.nonce%3 == 0 {
+		q.path = exportRoute
+	}
 	r, complete := w.read(m, viewer, q.path, q.values)
 	return w.judgeListing(m, q, r, w.demandOf(m, complete)), complete
 }
