@@ -29,7 +29,7 @@ const (
 )
 
 // logs evaluates a log query split by split in the order of its direction, until the limit is reached: at first one
-// split, then as many as the lines so far suggest (nextBatch). Splits that are empty according to the cache are
+// split's length, then as many as the lines so far suggest (nextBatch). Splits that the cache knows to be empty are
 // skipped. A query that thins out its lines is not split, since each line that it leaves depends on the one before.
 func (r *request) logs(p engine.LogRequest) (engine.Result, error) {
 	query, ok := p.Expr.(*syntax.LogQuery)
@@ -47,7 +47,7 @@ func (r *request) logs(p engine.LogRequest) (engine.Result, error) {
 	l.cache = r.openResultsCache(r.q.deps.Caches.Results, model.Interval{
 		Start: min(first.number, last.number) * interval, End: (max(first.number, last.number) + 1) * interval,
 	}, r.lim.MaxCacheFreshnessPerQuery, "log", query.String(), number(interval))
-	return l.result()
+	return l.result(interval)
 }
 
 // logRun is a log query under way.
@@ -63,9 +63,9 @@ type logRun struct {
 	opened model.Interval
 }
 
-func (l *logRun) result() (engine.Result, error) {
+func (l *logRun) result(interval int64) (engine.Result, error) {
 	var warnings []string
-	for size := 1; len(l.splits) > 0; {
+	for size := firstBatch(l.splits, interval); len(l.splits) > 0; {
 		batch, left, before := l.splits[:min(size, len(l.splits))], l.left, l.stats
 		parts := len(l.parts)
 		l.splits = l.splits[len(batch):]

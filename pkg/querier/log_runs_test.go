@@ -1,0 +1,33 @@
+package querier_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// TestLastHourIsOneRun checks that a log query of one hour is not cut at the full hour, and that a longer one is.
+func TestLastHourIsOneRun(t *testing.T) {
+	f := newFront(t, nil)
+	f.now = f.now.Truncate(time.Hour).Add(40 * time.Minute)
+	for ago := time.Minute; ago < 2*time.Hour; ago += 5 * time.Minute {
+		f.add("a", f.now.Add(-ago).UnixNano(), "line")
+	}
+	expr, err := syntax.Parse(`{app="a"} |= "line"`)
+	require.NoError(t, err)
+
+	for length, runs := range map[time.Duration]int64{time.Hour: 1, time.Hour + time.Second: 1, 90 * time.Minute: 2} {
+		for _, direction := range []model.Direction{model.Forward, model.Backward} {
+			p := difftest.Params{Text: expr.String(), Expr: expr, Limit: 100, Direction: direction}
+			p.Start, p.End = f.now.Add(-length).UnixNano(), f.now.UnixNano()
+			res := f.query(t, p)
+			require.Empty(t, sameValue(f.plain(t, p), res.Value))
+			require.Equal(t, runs, res.Stats.Subqueries, "%s, direction %v", length, direction)
+		}
+	}
+}
