@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/growstack"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/ring"
 )
@@ -105,7 +106,10 @@ func Each(ctx context.Context, members []ring.Member, fn func(ctx context.Contex
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
-		wg.Go(func() { errs[i] = fn(ctx, m) })
+		wg.Go(func() {
+			growstack.Grow()
+			errs[i] = fn(ctx, m)
+		})
 	}
 	wg.Wait()
 	return errs

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/growstack"
 	"logstore/pkg/logql/engine"
 )
 
@@ -87,6 +88,7 @@ func (g *gapRunner) run(ctx context.Context, runs []gap) ([]finishedRun, error) 
 	eg.SetLimit(parallel)
 	for i, run := range runs {
 		eg.Go(func() (err error) {
+			growstack.Grow()
 			pieces[i], err = g.runInPieces(inner, run, began)
 			return err
 		})

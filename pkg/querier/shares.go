@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/growstack"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -69,6 +70,7 @@ func (r *request) execParts(
 	eg, ctx := errgroup.WithContext(ctx)
 	for n := range cut.parts() {
 		eg.Go(func() (err error) {
+			growstack.Grow()
 			part, timePart := p.Common(), cut.timePart
 			if cut.listed != nil {
 				part.Share = &cut.listed[n]

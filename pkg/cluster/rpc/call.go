@@ -72,8 +72,12 @@ func (p *Pool) classifyError(caller context.Context, bound binding, m *peer, err
 	return err
 }
 
-// streamDesc describes all calls.
-var streamDesc = grpc.StreamDesc{ServerStreams: true, ClientStreams: true}
+var (
+	// streamDesc describes a call with any number of frames.
+	streamDesc = grpc.StreamDesc{ServerStreams: true, ClientStreams: true}
+	// oneFrameDesc describes a call whose request is one frame. gRPC sends the end of the request with that frame.
+	oneFrameDesc = grpc.StreamDesc{ServerStreams: true}
+)
 
 // identity returns the headers that authenticate this member to others.
 func (p *Pool) identity() []string {
@@ -103,10 +107,14 @@ func (p *Pool) open(ctx context.Context, m *peer, l connClass, name string, req 
 	if parent := trace.Parent(ctx); parent != "" {
 		pairs = append(pairs, headerTrace, parent)
 	}
+	desc := &streamDesc
+	if len(req) <= p.cfg.frameSize() {
+		desc = &oneFrameDesc
+	}
 	headed := metadata.AppendToOutgoingContext(ctx, pairs...)
-	stream, err := m.conns[l].NewStream(headed, &streamDesc, service+name)
+	stream, err := m.conns[l].NewStream(headed, desc, service+name)
 	if err != nil && p.reconnect(ctx, m, l) {
-		stream, err = m.conns[l].NewStream(headed, &streamDesc, service+name)
+		stream, err = m.conns[l].NewStream(headed, desc, service+name)
 	}
 	if err != nil {
 		return nil, fromStatus(ctx, m.addr, err, nil)

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"logstore/internal/growstack"
 	"logstore/pkg/model/tenant"
 )
 
@@ -124,6 +125,7 @@ func (s *Server) handler(name string) (StreamHandler, error) {
 
 // serve runs the handler of one call.
 func (s *Server) serve(_ any, stream grpc.ServerStream) error {
+	growstack.Grow()
 	method, _ := grpc.MethodFromServerStream(stream)
 	name, ok := strings.CutPrefix(method, service)
 	if !ok {

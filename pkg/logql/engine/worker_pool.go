@@ -1,5 +1,7 @@
 package engine
 
+import "logstore/internal/growstack"
+
 // workerPool is the worker pool of one query. It reuses goroutines, whose stacks have grown: growing a new one for each
 // chunk takes a tenth of the CPU time of a query over many small chunks. One goroutine submits its jobs.
 type workerPool struct {
@@ -20,6 +22,7 @@ func (p *workerPool) run(job func() error) {
 	default:
 	}
 	p.start(func() error {
+		growstack.Grow()
 		err := job()
 		for err == nil {
 			next, ok := <-p.jobs
