@@ -1,5 +1,7 @@
 package ingester
 
+import "iter"
+
 // markDistance is the least number of bytes between two marks.
 const markDistance = 1 << 10
 
@@ -34,4 +36,18 @@ func (m batchMarks) olderThan(first int64) (bytes int) {
 		bytes = mark.offset
 	}
 	return bytes
+}
+
+// since yields the ranges between the marks of so many bytes, without the leading ones that are older than a time.
+func (m batchMarks) since(first int64, size int) iter.Seq2[int, int] {
+	return func(yield func(from, to int) bool) {
+		from := 0
+		for _, mark := range m {
+			if mark.newest >= first && !yield(from, mark.offset) {
+				return
+			}
+			from = mark.offset
+		}
+		yield(from, size)
+	}
 }

@@ -56,21 +56,50 @@ func (l *entryList) release() {
 
 // decode lists the entries of the batches in buf[from:], in the order of their arrival.
 func (l *entryList) decode(buf []byte, from int) error {
-	_ = prefetch(buf[from:])
+	l.reset(buf)
+	return l.add(from, len(buf))
+}
+
+// reset empties the list for the entries of another buffer.
+func (l *entryList) reset(buf []byte) {
 	clear(l.pairs)
 	l.buf, l.entries, l.pairs, l.blockSize = buf, l.entries[:0], l.pairs[:0], 0
-	for batches := buf[from:]; len(batches) > 0; {
+}
+
+// add lists the entries of the batches between two offsets of the buffer.
+func (l *entryList) add(from, to int) error {
+	_ = prefetch(l.buf[from:to])
+	for batches := l.buf[from:to]; len(batches) > 0; {
 		kind, batch, rest, err := readSmallBatch(batches)
 		if err != nil {
 			return err
 		}
-		if err := l.decodeBatch(kind, batch, len(buf)-len(rest)); err != nil {
+		if err := l.decodeBatch(kind, batch, to-len(rest)); err != nil {
 			return fmt.Errorf("%w: %w", errRecord, err)
 		}
 		batches = rest
 	}
 	if len(l.entries) == 0 {
 		return fmt.Errorf("%w: a fragment has no entries", errRecord)
+	}
+	return nil
+}
+
+// decodeCandidates is decode without the batches between two marks in which no entry can pass a test. The test may be
+// nil. verbatim is set if all lines are known to be.
+func (l *entryList) decodeCandidates(buf []byte, marks batchMarks, test *logql.EntryTest, verbatim bool) error {
+	if test == nil {
+		return l.decode(buf, 0)
+	}
+	l.reset(buf)
+	searchable := verbatim || !test.OfValue
+	for from, to := range marks.since(test.First, len(buf)) {
+		if searchable && !test.Holds(buf[from:to]) {
+			continue
+		}
+		if err := l.add(from, to); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -43,6 +43,36 @@ type headRun struct {
 	end    int
 	newest int64
 	filter skipindex.TextFilter
+	// entries and size are those of the head block up to end. They are zero for batches.
+	entries int
+	size    int
+}
+
+// headSince returns a head block without the leading runs whose entries are all older than a time.
+func headSince(head *chunk.Block, runs []headRun, first int64) chunk.Block {
+	older := 0
+	for older < len(runs) && runs[older].newest < first {
+		older++
+	}
+	if older == 0 {
+		return *head
+	}
+	skipped := &runs[older-1]
+	rest := head.Part(skipped.end, head.Bytes())
+	rest.Entries -= skipped.entries
+	rest.Size -= skipped.size
+	return rest
+}
+
+// headBlockRunsLocked returns the runs of the builder's head block. They stay valid, since runs are only appended.
+func (p *memChunk) headBlockRunsLocked() []headRun {
+	if p.b == nil {
+		return nil
+	}
+	if h := p.summaries.filtersOf(p.b.Blocks()); h != nil {
+		return h.runs
+	}
+	return nil
 }
 
 // filtered returns the number of bytes that have filters.
@@ -90,6 +120,9 @@ func (sl *sealer) filterHead(p *memChunk, h *headFilters) {
 	}
 	*buffer = append((*buffer)[:0], text[h.filtered():]...)
 	run := headRun{end: len(text), newest: p.last}
+	if p.b != nil {
+		run.entries, run.size = p.b.HeadEntries(), p.b.HeadSize()
+	}
 	s.mu.Unlock()
 
 	run.filter = skipindex.NewTextFilter(*buffer, filterBits, filterRoom(len(*buffer)))

@@ -23,6 +23,8 @@ type memIndex struct {
 	fragments []fragment
 	unspilled []unspilledBatches
 	built     []chunk.Block
+	// headRuns are the runs of the last built block, if that is the whole head block.
+	headRuns []headRun
 	// verbatim is set if all lines of unspilled are.
 	verbatim bool
 	// room is the array behind unspilled.
@@ -44,6 +46,7 @@ func (d *describer) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memIn
 	content := p.contentLocked()
 	small := skipindex.Block{MinTime: p.smallOldest, MaxTime: p.smallNewest, Entries: p.smallEntries}
 	verbatim, marks, size := p.verbatim, p.smallMarks, p.size
+	runs := p.headBlockRunsLocked()
 	var head headToDescribe
 	if onlyColumns && (p.attributed || (oneOfMany && p.b == nil)) {
 		head = p.headToDescribeLocked()
@@ -51,7 +54,7 @@ func (d *describer) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memIn
 	p.stream.mu.Unlock()
 
 	x := &memIndex{p: p, describer: d, fragments: content.fragments, built: content.blocks, verbatim: verbatim}
-	x.size, x.unspilled = size, x.room[:0]
+	x.size, x.unspilled, x.headRuns = size, x.room[:0], runs
 	x.blocks = make([]skipindex.Block, 0, len(x.fragments)+1+len(x.built))
 	for k := range x.fragments {
 		f := &x.fragments[k]
@@ -94,6 +97,7 @@ func (x *memIndex) addBatches(batches []byte, pieces []headPiece) {
 // splitHeadBlock replaces the last block with its pieces.
 func (x *memIndex) splitHeadBlock(head *chunk.Block, pieces []headPiece) {
 	x.built, x.blocks = x.built[:len(x.built)-1], x.blocks[:len(x.blocks)-1]
+	x.headRuns = nil
 	for k := range pieces {
 		x.built = append(x.built, pieces[k].blockOf(head))
 		x.blocks = append(x.blocks, pieces[k].index)
@@ -181,6 +185,9 @@ func (x *memIndex) addTextsOfEntries(texts *textSet, block int) error {
 	return nil
 }
 
+// Resident implements logql.ResidentIndex.
+func (x *memIndex) Resident(block int) bool { return block >= len(x.fragments) }
+
 // Read implements logql.BlockIndex.
 func (x *memIndex) Read(_ context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
 	out := x.p.withBlocks(chunk.Placeholder(len(blocks)).Blocks)
@@ -191,6 +198,9 @@ func (x *memIndex) Read(_ context.Context, blocks []int, opts logql.ReadOptions)
 	for k, block := range blocks {
 		if b := x.builtBlock(block); b != nil {
 			out.Blocks[k] = *b
+			if opts.Test != nil && block == len(x.blocks)-1 {
+				out.Blocks[k] = headSince(b, x.headRuns, opts.Test.First)
+			}
 			if x.describer != nil && b.Compressed() && !x.blocks[block].Unique {
 				x.describer.describeLater(x.p, block-len(x.fragments)-len(x.unspilled), *b)
 			}
@@ -200,10 +210,11 @@ func (x *memIndex) Read(_ context.Context, blocks []int, opts logql.ReadOptions)
 		if err != nil {
 			return nil, err
 		}
-		if n := block - len(x.fragments); n >= 0 && builder.test != nil {
-			batches = batches[x.unspilled[n].marks.olderThan(builder.test.First):]
+		var marks batchMarks
+		if n := block - len(x.fragments); n >= 0 {
+			marks = x.unspilled[n].marks
 		}
-		if err := builder.build(&out.Blocks[k], batches, x.isVerbatim(block)); err != nil {
+		if err := builder.build(&out.Blocks[k], batches, marks, x.isVerbatim(block)); err != nil {
 			return nil, err
 		}
 	}
@@ -235,13 +246,10 @@ type batchBuilder struct {
 
 // build makes one block of batches. It leaves dst unchanged if no line is wanted. verbatim is set if all lines are
 // known to be.
-func (b *batchBuilder) build(dst *chunk.Block, batches []byte, verbatim bool) error {
-	if b.test != nil && (verbatim || !b.test.OfValue) && !b.test.Holds(batches) {
-		return nil
-	}
+func (b *batchBuilder) build(dst *chunk.Block, batches []byte, marks batchMarks, verbatim bool) error {
 	l := entryLists.Get().(*entryList)
 	defer l.release()
-	if err := l.decode(batches, 0); err != nil {
+	if err := l.decodeCandidates(batches, marks, b.test, verbatim); err != nil {
 		return err
 	}
 
@@ -251,6 +259,9 @@ func (b *batchBuilder) build(dst *chunk.Block, batches []byte, verbatim bool) er
 			wanted = append(wanted, e)
 			size += chunk.EntryBound + int(e.end-e.start) + pairSize*int(1+e.endPair-e.firstPair)
 		}
+	}
+	if len(wanted) == 0 {
+		return nil
 	}
 	if b.builder == nil {
 		b.builder = chunk.NewBuilder(chunk.Version4)

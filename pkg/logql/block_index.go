@@ -26,6 +26,12 @@ type BlockIndex interface {
 	Read(ctx context.Context, blocks []int, opts ReadOptions) (*chunk.Chunk, error)
 }
 
+// ResidentIndex is a BlockIndex that may have blocks in the memory of this process.
+type ResidentIndex interface {
+	// Resident reports whether Read gets a block without waiting for a disk, the network or a slot of the CPU pool.
+	Resident(block int) bool
+}
+
 // ReadOptions say what a caller of BlockIndex.Read needs. The zero value reads all entries of the blocks.
 type ReadOptions struct {
 	// Sequence asks for the Sequence of the chunk. Otherwise it may be 0, because it is in the header of the object,

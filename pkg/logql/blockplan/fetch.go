@@ -7,7 +7,9 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/shortcut"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 )
 
@@ -130,7 +132,7 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		numbers[k] = s.Number
 	}
 
-	if test := p.textTest(stream); test != nil {
+	if test := p.testFor(stream, unread); test != nil {
 		opts.Test = &logql.EntryTest{TextTest: test, First: p.needs.First, Last: p.needs.Last}
 		for _, s := range unread {
 			// Columns refer to entries by their places, which change if the test leaves some out.
@@ -156,6 +158,32 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		p.useHeader(stream, s)
 	}
 	return nil
+}
+
+var readWithinRange = shortcut.New("block: read only within the time range")
+
+// anyText is the test of a query that rules out entries only by their time.
+var anyText = &skipindex.TextTest{Holds: func([]byte) bool { return true }}
+
+// testFor returns the test by which a source may leave out entries of some blocks, or nil if it must read them whole.
+func (p *Planner) testFor(stream labels.Labels, unread []*Step) *skipindex.TextTest {
+	if test := p.textTest(stream); test != nil || p.needs.Pipeline == nil {
+		return test
+	}
+	var test *skipindex.TextTest
+	for _, s := range unread {
+		switch {
+		case isSealed(s.Index, s.Number):
+		case s.Access == Columns:
+			return nil // Its columns save more, and need all entries in their places.
+		case s.First < p.needs.First || s.Last > p.needs.Last:
+			test = anyText
+		}
+	}
+	if test != nil {
+		readWithinRange.Taken(1)
+	}
+	return test
 }
 
 // Read reads the block of a step that has fallen back to its lines. The block may be empty.
