@@ -10,6 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/growstack"
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 )
 
@@ -37,7 +39,9 @@ type opened struct {
 	stream *stream
 	// next is the first timestamp of the stream's next chunk; the largest one if none may share a timestamp with those
 	// up to this one.
-	next   int64
+	next int64
+	// alone is set if no other chunk of the stream overlaps this one.
+	alone  bool
 	ticket blockplan.Ticket
 	// done is nil if nothing had to be fetched.
 	done chan struct{}
@@ -81,6 +85,7 @@ func (f *feed) close() {
 // of the next: the skip indexes of a day's chunks may be in the same bundles, which are read once if memory holds those
 // of a day or two. A scan that may end at a checkpoint has the same order.
 func (f *feed) open(ctx context.Context, streams []*stream) error {
+	growstack.Grow()
 	defer close(f.openings)
 	pool := newWorkerPool(f.group.Go)
 	defer pool.close()
@@ -128,14 +133,15 @@ func stretch(chunks []blockplan.Chunk, from int, day int64) int {
 
 // openStretch begins to open chunks of a stream that share no timestamp with its others.
 func (f *feed) openStretch(ctx context.Context, pool *workerPool, st *stream, chunks []blockplan.Chunk) error {
-	if len(chunks) == 1 {
-		// The skip indexes of slow streams have mostly come with those of other streams by now.
+	if len(chunks) == 1 && mayBeStored(&chunks[0]) {
+		// The skip indexes of slow streams have mostly come with those of other streams by now. The lines of a chunk
+		// in memory would only be searched again.
 		chunks = f.q.excludeChunks(f.planner, st, chunks)
 	}
 
-	shared := blockplan.SharedBy(chunks)
+	shared, alone := blockplan.SharedBy(chunks), apart(chunks)
 	for i := range chunks {
-		o := &opened{stream: st, next: math.MaxInt64}
+		o := &opened{stream: st, next: math.MaxInt64, alone: alone}
 		if i+1 < len(chunks) {
 			o.next = chunks[i+1].First
 		}
@@ -151,6 +157,12 @@ func (f *feed) openStretch(ctx context.Context, pool *workerPool, st *stream, ch
 	return nil
 }
 
+// mayBeStored reports whether a chunk may be in the bucket. A mask hides its reference.
+func mayBeStored(c *blockplan.Chunk) bool {
+	_, stored := c.Ref()
+	return stored || c.Mask() != nil
+}
+
 // begin plans a chunk if its skip index is in memory, and starts what has to be fetched. In most queries of recent data
 // nearly no chunk needs a goroutine.
 func (f *feed) begin(
@@ -159,6 +171,10 @@ func (f *feed) begin(
 	var planned bool
 	if o.plan, planned = f.planner.Cached(o.stream.labels, c, shared); planned {
 		unread := blockplan.FetchBytes(o.plan.Steps)
+		if unread > 0 && o.alone && workersCanRead(&o.plan) {
+			readByWorkers.Taken(1)
+			unread = 0
+		}
 		bytes := openedBytes + unread + blockplan.ColumnBytes(o.plan.Steps)
 		if err := f.chunks.Enter(&o.ticket, bytes, unread > 0); err != nil {
 			return err
@@ -178,6 +194,23 @@ func (f *feed) begin(
 		return o.err
 	})
 	return nil
+}
+
+// workersCanRead reports whether the blocks that a plan needs are in memory, and need no merge. The workers then read
+// them. For the few lines of a slow stream, a fetch in another goroutine costs more than their evaluation.
+func workersCanRead(plan *blockplan.Plan) bool {
+	index, ok := plan.Index.(logql.ResidentIndex)
+	if !ok {
+		return false
+	}
+	for i := range plan.Steps {
+		s := &plan.Steps[i]
+		mayOverlap := i > 0 && s.First <= plan.Steps[i-1].Last
+		if mayOverlap || (s.Unread() && !index.Resident(s.Number)) {
+			return false
+		}
+	}
+	return true
 }
 
 // fetch plans a chunk unless begin has done so, and fetches the blocks that the plan needs.
@@ -243,7 +276,7 @@ func (f *feed) await(ctx context.Context, o *opened) error {
 	}
 }
 
-// emit passes a task on to the workers, when all blocks that it needs are read.
+// emit passes a task on to the workers, when all blocks that it needs are in memory.
 func (f *feed) emit(ctx context.Context, t task) error {
 	if t.tangled() {
 		if slices.ContainsFunc(t.blocks, func(s blockplan.Step) bool { return s.Block == nil || s.Columns != nil }) {
@@ -254,8 +287,8 @@ func (f *feed) emit(ctx context.Context, t task) error {
 
 	f.batch = append(f.batch, t)
 	for i := range t.blocks {
-		if b := t.blocks[i].Block; b != nil {
-			f.entries += b.Entries
+		if s := &t.blocks[i]; s.Block != nil || s.Unread() {
+			f.entries += s.Entries()
 		}
 	}
 	if f.entries >= maxBatched || len(f.batch) >= maxBatched/16 {

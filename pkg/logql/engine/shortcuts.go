@@ -20,6 +20,7 @@ var byPlacement = func() (counters [placements]*shortcut.Counter) {
 
 var (
 	stagesLeftOut      = shortcut.New("stage: left out for lack of an effect")
+	readByWorkers      = shortcut.New("chunk: read from memory by the workers")
 	byUniqueLabel      = shortcut.New("aggregation: by a label that is unique to each line")
 	blocksWithoutError = shortcut.New("block: parsed up to the required labels, as no line has an error")
 )

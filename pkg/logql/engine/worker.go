@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/growstack"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
@@ -63,6 +64,7 @@ func newWorker(ctx context.Context, s *scan) *worker {
 const turnEntries = 1024
 
 func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
+	growstack.Grow()
 	w.batch = chunk.GetBatch()
 	defer func() {
 		chunk.PutBatch(w.batch)
@@ -135,7 +137,11 @@ func (w *worker) shrink() {
 }
 
 // do executes the steps of a task.
-func (w *worker) do(ctx context.Context, t task) error {
+func (w *worker) do(ctx context.Context, t task) (err error) {
+	// The feed has left unread only blocks that are in memory.
+	if t.blocks, err = w.planner.Read(ctx, t.stream.labels, t.blocks); err != nil {
+		return err
+	}
 	if w.bound == nil || w.bound.stream != t.stream {
 		w.bound = &binding{stream: t.stream}
 	}
@@ -146,7 +152,6 @@ func (w *worker) do(ctx context.Context, t task) error {
 		}
 		t.blocks = steps[:n]
 
-		var err error
 		if n > 1 {
 			err = w.merge(w.bound, t)
 		} else {
