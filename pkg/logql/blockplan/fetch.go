@@ -150,7 +150,7 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 			continue
 		}
 		if s.Sequence = c.Sequence; !s.Narrowed {
-			s.First, s.Last = s.Block.MinTime, s.Block.MaxTime
+			s.First, s.Last = p.firstAfterRead(s, opts.Test), s.Block.MaxTime
 		}
 		if p.needs.Detail == Sizes && s.Reason == Masked && s.Block.Entries < s.Described.Entries {
 			s.useOwnTexts()
@@ -158,6 +158,16 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		p.useHeader(stream, s)
 	}
 	return nil
+}
+
+// firstAfterRead returns Step.First for a block that was read. A test may have left out its first entries, but a merge
+// relies on the order that its steps had. That order also decides ties, so it must not depend on the time range.
+func (p *Planner) firstAfterRead(s *Step, test *logql.EntryTest) int64 {
+	cutByTime := test != nil && test.TextTest == anyText && !s.Block.Compressed()
+	if s.Access == Merge || (cutByTime && p.needs.Detail == Samples) {
+		return min(s.First, s.Block.MinTime)
+	}
+	return s.Block.MinTime
 }
 
 var readWithinRange = shortcut.New("block: read only within the time range")
