@@ -152,6 +152,9 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		if s.Sequence = c.Sequence; !s.Narrowed {
 			s.First, s.Last = p.firstAfterRead(s, opts.Test), s.Block.MaxTime
 		}
+		if s.Access == Columns && !s.Block.Compressed() && isSealed(index, s.Number) {
+			s.FallBack(UnusableColumn) // The block was rebuilt from other replicas, so its entries may have moved.
+		}
 		if p.needs.Detail == Sizes && s.Reason == Masked && s.Block.Entries < s.Described.Entries {
 			s.useOwnTexts()
 		}

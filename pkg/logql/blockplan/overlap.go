@@ -21,11 +21,15 @@ type Shared []interval
 // interval is a time range, both ends inclusive.
 type interval struct{ first, last int64 }
 
-// SharedBy returns where chunks, which are ordered by their first timestamps, overlap by more than their rounding.
+// SharedBy returns where stored chunks, which are ordered by their first timestamps, overlap by more than their
+// rounding. The bounds of other chunks say little: they may have only the few entries in which replicas differ.
 func SharedBy(chunks []Chunk) (shared Shared) {
 	end := int64(math.MinInt64)
 	for i := range chunks {
 		c := &chunks[i]
+		if _, stored := c.Ref(); !stored && c.Mask() == nil {
+			continue
+		}
 		first, last := c.First+rounding, c.Last-rounding
 		if last < first {
 			first, last = c.First, c.Last
@@ -67,6 +71,39 @@ func Chain(steps []Step) (n int, last int64) {
 	return n, last
 }
 
+// maxInterleaved bounds the steps that Tangled compares with each other.
+const maxInterleaved = 16
+
+// Tangled reports whether a chain of steps, of which the entries with low < ts <= high are wanted, must be merged. It
+// need not be if its blocks are wanted whole, and lie in the gaps between each other's timestamps. So do the entries
+// that a replica has missed.
+func Tangled(chain []Step, low, high int64) bool {
+	if len(chain) > maxInterleaved {
+		return true
+	}
+	for i := range chain {
+		s := &chain[i]
+		if s.First <= low || s.Last > high {
+			return true
+		}
+		for k := range chain[:i] {
+			if other := &chain[k]; s.mayHaveTimeOf(other) && other.mayHaveTimeOf(s) {
+				return true
+			}
+		}
+	}
+	blocksInGaps.Taken(len(chain) - 1)
+	return false
+}
+
+// mayHaveTimeOf reports whether the block of a step may have an entry within the bounds of another one.
+func (s *Step) mayHaveTimeOf(other *Step) bool {
+	if s.Last < other.First || s.First > other.Last {
+		return false
+	}
+	return s.Described == nil || !s.Described.HasTimes() || s.Described.Touches(other.First, other.Last)
+}
+
 // Untangle decides about a chain of steps, of which the entries with low < ts <= high are wanted. It removes the blocks
 // in which columns refuse every entry. Of the others, those that still overlap get the access Merge, and those that
 // are wanted only in part need their lines. The caller releases the slot, and then calls Read.
@@ -80,7 +117,7 @@ func (p *Planner) Untangle(slot *cpupool.Slot, stream labels.Labels, chain []Ste
 
 	for rest := p.setAside(chain); len(rest) > 0; {
 		n, _ := Chain(rest)
-		if s := &rest[0]; n > 1 || s.First <= low || s.Last > high {
+		if Tangled(rest[:n], low, high) {
 			for i := range rest[:n] {
 				rest[i].merge()
 			}

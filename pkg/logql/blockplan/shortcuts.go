@@ -16,6 +16,7 @@ var (
 	chunksSkippedByIDs     = shortcut.New("chunk: skipped by the ID table")
 	chunksSummarized       = shortcut.New("chunk: answered by bounds")
 	blocksByHeader         = shortcut.New("block: answered by its header")
+	blocksInGaps           = shortcut.New("block: not merged, as it lies in a gap of another")
 	columnsStored          = shortcut.New("column: from the skip index")
 	columnsOnDemand        = shortcut.New("column: built on demand")
 	columnsUnused          = shortcut.New("column: unused, as each entry has its label")

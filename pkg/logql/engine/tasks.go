@@ -22,10 +22,8 @@ func (t *task) part(s *blockplan.Step) (low, high int64) {
 	return max(t.low, s.First-1), min(t.high, s.Last)
 }
 
-// tangled reports whether the task has anything but one whole block.
-func (t *task) tangled() bool {
-	return len(t.blocks) > 1 || t.blocks[0].First <= t.low || t.blocks[0].Last > t.high
-}
+// tangled reports whether the blocks of the task cannot be added one by one.
+func (t *task) tangled() bool { return blockplan.Tangled(t.blocks, t.low, t.high) }
 
 // assembler makes tasks of the blocks of one stream, whose chunks are opened in the order of their first timestamps.
 type assembler struct {
