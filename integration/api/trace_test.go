@@ -143,7 +143,7 @@ func TestTraces(t *testing.T) {
 	}
 	query := "/loki/api/v1/query_range?" + url.Values{"query": {`{app="x"}`}}.Encode()
 	ask("GET", query, id(2), "")
-	rc.wait(t, id(2), root, 2, "GET /loki/api/v1/query_range", "query", "query part", "ingester select", "index lookup", "call select-replica", "member select-replica")
+	rc.wait(t, id(2), root, 2, "GET /loki/api/v1/query_range", "query", "query part", "ingester select", "index lookup", "call select-slices", "member select-slices")
 	for _, p := range c.Members {
 		require.NoError(t, p.Stop())
 		p.Launch()

@@ -86,7 +86,6 @@ func (a *App) recentLogs() logql.Queryable {
 	return fanout.NewMembers(fanout.MembersDeps{
 		Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger, Readable: a.ring.Readable,
 		NonReplicas: a.ring.NonReplicas,
-		Owns:        replicas{a}.Owns,
 		Remote:      func(m ring.Member) logql.Queryable { return a.remoteQuerier(m.Addr) },
 		Describe:    func(b *chunk.Batch, size int) skipindex.Block { return a.store.SkipIndexes().DescribeBlock(b, size) },
 		Logger:      a.logger.With("component", "querier"), Registerer: a.registry,

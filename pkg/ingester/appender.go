@@ -60,7 +60,7 @@ func (a *appender) appendBatchLocked(
 		}
 	}
 	p.position.append(r.seq, seg)
-	p.summaries.appended(&p.chunkContent, &r, data, a.peers.exist(), pairs)
+	p.summaries.appended(&p.chunkContent, &r, data, pairs)
 	p.first, p.last = min(p.first, r.Oldest), max(p.last, r.Newest)
 	p.size += len(data)
 	a.appendedLocked(p, now)
@@ -68,6 +68,7 @@ func (a *appender) appendBatchLocked(
 
 // appendChunkLocked appends the entries of c to p.
 func (a *appender) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) {
+	var scratch []byte
 	it := chunk.Iterate(c)
 	defer it.Close()
 	for it.Next() {
@@ -80,7 +81,9 @@ func (a *appender) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 		if err := p.b.Append(it.Timestamp(), it.Line(), meta); err != nil {
 			a.log.Error("BUG: cannot append checkpoint entry", "stream", p.stream.labels.String(), "err", err)
 			a.metrics.lostBatches.Inc()
+			p.summaries.lost()
 		}
+		p.summaries.restoredEntry(it, &scratch)
 		entries++
 		if p.b.HeadSize() >= p.b.BlockSize(a.cfg.BlockSize) {
 			a.sealer.cutLocked(p)
@@ -181,10 +184,11 @@ func (a *appender) newChunk(s *stream, id uint64, ts, now int64) *memChunk {
 	a.metrics.chunksCreated.Inc()
 	a.streams.unflushedChunks.Add(1)
 	return &memChunk{
-		stream:   s,
-		id:       id,
-		opened:   now,
-		appended: now,
+		stream:    s,
+		id:        id,
+		opened:    now,
+		appended:  now,
+		summaries: newChunkSummaries(a.peers.exist()),
 		chunkContent: chunkContent{
 			version:    version,
 			first:      math.MaxInt64,

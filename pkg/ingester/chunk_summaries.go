@@ -1,16 +1,18 @@
 package ingester
 
-import "logstore/pkg/model"
+import (
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/model"
+)
 
 // chunkSummaries holds what is derived from the entries of a chunk, so that queries need not read them. Code that
-// changes the entries reports that by appended, spilled or lost, and resets no summary itself. The stream's lock guards
-// the summaries.
+// changes the entries reports that by the methods below, and resets no summary itself. The stream's lock guards the
+// summaries.
 //
-// Two changes need no report. The entries that a replay restores from a page or a checkpoint add only to memChunk.size,
-// and a summary of the whole chunk is valid only while it covers that size. A cut or a promotion changes the number of
-// the head block, and a summary of a head is valid only for its number.
+// Totals are valid only while they cover memChunk.size, so they need no report of restored entries. A cut or a
+// promotion needs none either: it changes the number of the head block, and a summary of a head is valid only for its
+// number.
 type chunkSummaries struct {
-	// digest covers the batches, if the member has replicas.
 	digest contentDigest
 	totals chunkTotals
 	// recounted replaces totals that have fallen behind. It is nil until a query needs it.
@@ -21,13 +23,32 @@ type chunkSummaries struct {
 	columns *headColumns
 }
 
+func newChunkSummaries(hasReplicas bool) chunkSummaries {
+	return chunkSummaries{digest: contentDigest{valid: hasReplicas}}
+}
+
 // appended adds a batch, which the size and the bounds of before do not include yet. pairs is scratch memory.
-func (s *chunkSummaries) appended(
-	before *chunkContent, r *entryBatch, data []byte, hasReplicas bool, pairs *[]model.Pair,
-) {
+func (s *chunkSummaries) appended(before *chunkContent, r *entryBatch, data []byte, pairs *[]model.Pair) {
 	s.totals.addBatch(before, r, data, pairs)
-	if hasReplicas {
-		s.digest.add(r.Kind(), data)
+	s.digest.addBatch(r.Kind(), data, pairs)
+}
+
+// restoredFragment adds the batches that a replay has found in a page.
+func (s *chunkSummaries) restoredFragment(batches []byte, pairs *[]model.Pair) {
+	for s.digest.valid && len(batches) > 0 {
+		kind, batch, rest, err := readSmallBatch(batches)
+		if err != nil {
+			s.lost()
+		}
+		s.digest.addBatch(kind, batch, pairs)
+		batches = rest
+	}
+}
+
+// restoredEntry adds an entry that a replay has found in a checkpoint.
+func (s *chunkSummaries) restoredEntry(it *chunk.Iterator, scratch *[]byte) {
+	if s.digest.valid {
+		s.digest.slices = s.digest.slices.WithEntry(it, scratch)
 	}
 }
 
@@ -81,6 +102,7 @@ func (s *chunkSummaries) ensureColumns(block int) *headColumns {
 
 // memory returns the bytes that the summaries take beyond chunkMemory. block is the number of the present head.
 func (s *chunkSummaries) memory(block int) (size int64) {
+	size = int64(s.digest.slices.Memory())
 	if h := s.filtersOf(block); h != nil {
 		size += int64(h.memory)
 	}

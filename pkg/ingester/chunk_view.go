@@ -20,7 +20,7 @@ type chunkView struct {
 	last  int64
 	size  int
 	// digest is memChunk.digestLocked at the time of Select.
-	digest    uint64
+	digest    logql.Digest
 	selection *viewSelection
 }
 
@@ -45,9 +45,6 @@ func (v *chunkView) Bounds() (first, last int64) { return v.first, v.last }
 
 // Size returns the approximate size of the entries in bytes.
 func (v *chunkView) Size() int { return v.size }
-
-// Digest is equal for replicas that had the same entries at the time of Select. It is 0 if it is unknown.
-func (v *chunkView) Digest() uint64 { return v.digest }
 
 // Open returns a snapshot of the chunk. Blocks are not copied; the lines of a small chunk are.
 func (v *chunkView) Open(ctx context.Context) (*chunk.Chunk, error) {
@@ -115,8 +112,8 @@ func (v *chunkView) CanSkip(predicates []skipindex.Predicate, first, last int64)
 	return blocks + 1, !p.headMayContainLocked(predicates, first)
 }
 
-// ReplicaIndex implements logql.ReplicaChunk. Replicas spill at different times, so it assembles blocks of
-// the batches that the query may read. These count against the memory of the query.
+// ReplicaIndex implements logql.ReplicaChunk. It assembles blocks of the batches that the query may read. These count
+// against the memory of the query.
 func (v *chunkView) ReplicaIndex(ctx context.Context) (logql.ReplicaIndex, error) {
 	all, err := v.p.assembleWithin(v.selection.blockSize, v.selection.wanted)
 	if err != nil {

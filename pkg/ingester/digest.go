@@ -1,32 +1,54 @@
 package ingester
 
 import (
-	"encoding/binary"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
+
+	"logstore/pkg/format/digest"
+	"logstore/pkg/logql"
+	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
 )
 
-// contentDigest identifies the batches of a chunk, so that replicas can tell that they agree without reading them. It
-// depends neither on the order of the batches, nor on whether they are spilled, in a head or sealed.
+// contentDigest lets the replicas of a stream find out where they differ.
 type contentDigest struct {
-	// sum is the sum of the hashes of the batches, and size the sum of their lengths.
-	sum  uint64
-	size int
+	slices digest.Slices
+	// valid is set while the slices have all entries of the chunk. A member without replicas never sets it.
+	valid bool
 }
 
-func (d *contentDigest) add(kind byte, batch []byte) {
-	d.sum += xxhash.Sum64(batch) + uint64(kind)
-	d.size += len(batch)
-}
-
-// digestLocked returns the digest of a chunk's stream and entries. It is 0 if some entries are not in the digest: the
-// member has no replicas, or a replay has restored them from a page or a checkpoint.
-func (p *memChunk) digestLocked() uint64 {
-	if p.summaries.digest.size != p.size {
-		return 0
+// addBatch adds the entries of a batch. pairs is scratch memory.
+func (d *contentDigest) addBatch(kind byte, batch []byte, pairs *[]model.Pair) {
+	if !d.valid {
+		return
 	}
-	var both [16]byte
-	binary.LittleEndian.PutUint64(both[:8], p.stream.hash)
-	binary.LittleEndian.PutUint64(both[8:], p.summaries.digest.sum)
-	return xxhash.Sum64(both[:])
+	var err error
+	if d.slices, err = d.slices.WithBatch(batch, kind == writeapi.KindWithMetadata, pairs); err != nil {
+		*d = contentDigest{}
+	}
+}
+
+// digestLocked returns the digest of a chunk within an interval.
+func (p *memChunk) digestLocked(within model.Interval) logql.Digest {
+	if !p.summaries.digest.valid {
+		return logql.Digest{}
+	}
+	d := logql.Digest{Group: p.stream.hash, Covered: p.state == chunkOpen && len(p.covers) > 0}
+	if p.state == chunkIndexed {
+		// A delete request may hide lines of this chunk by its key, so it stands only for chunks with that key.
+		d.Group ^= xxhash.Sum64String(p.key)
+	}
+	d.Sum, d.Bytes = p.summaries.digest.slices.Overlapping(within.Start, within.End-1).Total()
+	return d
+}
+
+// Digest implements logql.ReplicaChunk.
+func (v *chunkView) Digest() logql.Digest { return v.digest }
+
+// Slices implements logql.ReplicaChunk.
+func (v *chunkView) Slices(first, last int64) digest.Slices {
+	v.p.stream.mu.Lock()
+	defer v.p.stream.mu.Unlock()
+	return slices.Clone(v.p.summaries.digest.slices.Overlapping(first, last))
 }

@@ -2,6 +2,7 @@ package ingester
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,11 +30,11 @@ func (n *node) spillAll() {
 	require.NoError(n.t, n.spiller.spillChunks(n.t.Context(), func(*memChunk) bool { return true }))
 }
 
-func (n *node) digest() uint64 { return n.chunks()[0].(*chunkView).Digest() }
+func (n *node) digest() logql.Digest { return n.chunks()[0].(*chunkView).Digest() }
 
-func TestDigestsAreEqualForTheSameBatches(t *testing.T) {
+func TestDigestsAreEqualForTheSameEntries(t *testing.T) {
 	first, second := app("a", at(1, "one", "pod", "web-1")), app("a", at(2, "two"))
-	digestOf := func(spill bool, pushes ...writeapi.Stream) uint64 {
+	digestOf := func(spill bool, pushes ...writeapi.Stream) logql.Digest {
 		n := startReplica(t, "")
 		defer n.end()
 		for _, pushed := range pushes {
@@ -46,6 +47,7 @@ func TestDigestsAreEqualForTheSameBatches(t *testing.T) {
 	want := digestOf(false, first, second)
 	require.NotZero(t, want)
 	require.Equal(t, want, digestOf(true, second, first), "another order, and in pages")
+	require.Equal(t, want, digestOf(false, app("a", first.Entries[0], second.Entries[0])), "in one batch")
 
 	for name, pushes := range map[string][]writeapi.Stream{
 		"a batch is missing": {first},
@@ -57,7 +59,7 @@ func TestDigestsAreEqualForTheSameBatches(t *testing.T) {
 	}
 }
 
-// TestDigestsAfterAReplay requires that a digest covers all entries of its chunk, or is unknown.
+// TestDigestsAfterAReplay requires that a digest covers the entries of pushes, pages and checkpoints.
 func TestDigestsAfterAReplay(t *testing.T) {
 	dir := t.TempDir()
 	n := startReplica(t, dir)
@@ -71,9 +73,16 @@ func TestDigestsAfterAReplay(t *testing.T) {
 	n.end()
 
 	n = startReplica(t, dir)
+	require.Equal(t, want, n.digest(), "from a page")
+	n.push("t", app("a", at(2, strings.Repeat("two ", n.cfg.BlockSize/8), "pod", "web-1"), at(3, "three")))
+	want = n.digest()
+	n.truncator.checkpoint(t.Context(), n.logs.data.Cut())
+	n.end()
+
+	n = startReplica(t, dir)
 	defer n.end()
-	n.push("t", app("a", at(2, "two")))
-	require.Zero(t, n.digest(), "the first entry comes from a page")
+	require.True(t, n.chunks()[0].(*chunkView).p.position.replayed)
+	require.Equal(t, want, n.digest(), "from a checkpoint")
 }
 
 // TestReplicasAssembleOnlyWhatIsWanted has replicas that spill at different times. Their blocks have the same IDs.

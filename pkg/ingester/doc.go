@@ -94,7 +94,7 @@
 // The first replica also builds the skip index of each block when it is sealed (skipindex_build.go). The others do that
 // only if a query reads the block, or if they have to store the chunk themselves.
 //
-// Each chunk has a digest of its batches (digest.go). By it a query sees that replicas agree, and reads only one.
+// Each chunk has digests of its slices of time (digest.go). By them a query sees where replicas differ.
 //
 // # Locks
 //

@@ -39,7 +39,7 @@ func (i *Ingester) find(ctx context.Context, sel logql.Selection) ([]*stream, er
 }
 
 // selectedStreamBytes is about what a stream takes in the result of Select, with the one chunk that most have.
-const selectedStreamBytes = 168
+const selectedStreamBytes = 200
 
 // Select returns the streams with entries in memory, in closed and open chunks.
 func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
@@ -111,7 +111,7 @@ func appendViews(out []chunkView, s *stream, sel *logql.Selection) []chunkView {
 			return
 		}
 		// A chunk with a key stays, because it hides its copy in the bucket from the caller's union of sources.
-		digest := p.digestLocked()
+		digest := p.digestLocked(sel.Interval)
 		if sel.Held != nil && p.key == "" && sel.Held(digest) {
 			return
 		}

@@ -273,9 +273,10 @@ func (r *replayer) readPage(b []byte, at wal.Position) error {
 		}
 	}
 
-	now := monotime.Now()
+	now, from := monotime.Now(), 0
 	for k := range items {
-		r.takeFragment(&items[k], at.Segment, now)
+		r.takeFragment(&items[k], from, at.Segment, now)
+		from += int(items[k].fragment.size)
 	}
 	return nil
 }
@@ -292,8 +293,9 @@ func (r *replayer) indexPage(seg uint64, offset int64, frames []byte, size int, 
 	return r.spiller.indexPage(pagePlace{file: file, offset: offset}, frames, r.page, fragments)
 }
 
-// takeFragment adds a fragment of a page to its chunk, unless that was flushed or replayed before.
-func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
+// takeFragment adds a fragment of a page to its chunk, unless that was flushed or replayed before. Its batches begin
+// at the offset from of r.page.
+func (r *replayer) takeFragment(item *pageItem, from int, seg uint64, now int64) {
 	rs, f := r.define(item.def), item.fragment
 	if rs.seen.containsAll(item.seqs) {
 		r.left++
@@ -308,6 +310,7 @@ func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
 	defer s.mu.Unlock()
 	p := r.appender.openLocked(s, rs.def.id, f.oldest, f.newest, now)
 	p.addFragmentLocked(f)
+	p.summaries.restoredFragment(r.page[from:from+int(f.size)], &r.pairs)
 	p.position.replayPage(item.seqs, seg)
 	p.first, p.last = min(p.first, f.oldest), max(p.last, f.newest)
 	p.size += int(f.size)

@@ -20,7 +20,7 @@ func TestSelectLeavesOutWhatTheCallerHolds(t *testing.T) {
 	streams, err := n.Select(tenant.Inject(t.Context(), "t"), logql.Selection{
 		Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, "app", ".+")},
 		Interval: allTime,
-		Held:     func(digest uint64) bool { return digest == held },
+		Held:     func(digest logql.Digest) bool { return digest == held },
 	})
 	require.NoError(t, err)
 	require.Len(t, streams, 1)

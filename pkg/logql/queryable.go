@@ -31,9 +31,9 @@ type Selection struct {
 	WholeDays bool
 	// Share has the streams that the query wants. A source may return others, too.
 	Share *Share
-	// Held, if it is set, reports whether the caller holds a replica of the chunk with a digest (package rpc). A source
-	// may leave out such chunks. It is not called concurrently.
-	Held func(digest uint64) bool
+	// Held, if it is set, reports whether the caller holds the entries with a digest. A source may leave out a chunk
+	// with such a digest. It is not called concurrently.
+	Held func(Digest) bool
 }
 
 // Days returns the whole days of the interval.
@@ -63,6 +63,9 @@ type Stream struct {
 	Labels labels.Labels
 	// Chunks may overlap in time and may hold the same entry twice; they are in no particular order.
 	Chunks []LazyChunk
+	// Reduce, if it is set, may be given the chunks of all sources. It returns chunks with the same entries and fewer
+	// duplicates, and may change its argument.
+	Reduce func([]LazyChunk) []LazyChunk
 }
 
 // LazyChunk is a part of a stream that is read when a query needs it: a chunk in the bucket, or what an ingester holds

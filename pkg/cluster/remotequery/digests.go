@@ -9,45 +9,77 @@ import (
 	"logstore/pkg/logql"
 )
 
-// Replicas that agree prove it without reading a line. The caller sends the digests of the chunks that it has selected
-// in its own memory, and the member leaves out each chunk with one of these digests. The caller then plans its own
-// copy by its skip indexes, as a single process does. Only the chunks that differ are compared block by block.
+// Replicas that agree prove it without reading a line. The caller sends a digest of each stream that it has selected in
+// its own memory, and the member leaves out the streams with the same digest. If the caller holds most of another
+// stream, it gets only the slices of the member's chunks, and asks for the entries of those that differ (slices.go).
 
 var agreedChunks = shortcut.New("members: chunk left out by its digest")
 
-// digestedChunk is a chunk in the memory of a member that has a digest.
-type digestedChunk interface {
-	// Digest is equal for chunks with the same stream and the same entries at the time of Select. It is 0 if unknown.
-	Digest() uint64
-}
+const (
+	// A caller holds most of a stream if it lacks no more than it has, give or take fewBytes, and at most manyBytes.
+	// Beyond that, matches or compressed blocks cost less than slices.
+	fewBytes  = 1 << 10
+	manyBytes = 256 << 10
+)
 
-func digestOf(c logql.LazyChunk) uint64 {
-	if digested, ok := c.(digestedChunk); ok {
-		return digested.Digest()
+func digestOf(c logql.LazyChunk) logql.Digest {
+	if replica, ok := c.(logql.ReplicaChunk); ok {
+		return replica.Digest()
 	}
-	return 0
+	return logql.Digest{}
 }
 
-// Digests are the encoded digests of some chunks of one tenant.
-type Digests []byte
-
-// DigestsOf returns the digests of the chunks of some streams.
-func DigestsOf(streams []logql.Stream) Digests {
-	digests := make(Digests, 0, digestBytes*len(streams))
-	for i := range streams {
-		for _, c := range streams[i].Chunks {
-			if digest := digestOf(c); digest != 0 {
-				digests = binary.LittleEndian.AppendUint64(digests, digest)
-			}
+// appendGroups appends one digest for each group among the chunks of a stream to an empty list.
+func appendGroups(groups []logql.Digest, chunks []logql.LazyChunk) []logql.Digest {
+	for _, c := range chunks {
+		d := digestOf(c)
+		if total := findGroup(groups, d.Group); total != nil {
+			total.Sum += d.Sum
+			total.Bytes += d.Bytes
+		} else if d.Group != 0 {
+			groups = append(groups, d)
 		}
 	}
-	return digests
+	return groups
 }
 
-const digestBytes = 8
+func findGroup(groups []logql.Digest, group uint64) *logql.Digest {
+	for i := range groups {
+		if groups[i].Group == group {
+			return &groups[i]
+		}
+	}
+	return nil
+}
 
-// digestSet has the digests that a caller has sent.
-type digestSet map[uint64]struct{}
+// Digests are the encoded digests of some streams of one tenant.
+type Digests []byte
+
+// digestBytes is the size of an encoded digest.
+const digestBytes = 8 + 8 + 4
+
+// DigestsOf returns the digests of some streams.
+func DigestsOf(streams []logql.Stream) Digests {
+	b := make(Digests, 0, digestBytes*len(streams))
+	var groups []logql.Digest
+	for i := range streams {
+		groups = appendGroups(groups[:0], streams[i].Chunks)
+		for _, d := range groups {
+			b = binary.LittleEndian.AppendUint64(b, d.Group)
+			b = binary.LittleEndian.AppendUint64(b, d.Sum)
+			b = binary.LittleEndian.AppendUint32(b, uint32(min(d.Bytes, 1<<31-1)))
+		}
+	}
+	return b
+}
+
+// digestSet has the digests that a caller has sent, by their groups.
+type digestSet map[uint64]heldDigest
+
+type heldDigest struct {
+	sum   uint64
+	bytes int
+}
 
 func (d *decoder) digests() digestSet {
 	encoded := d.Section()
@@ -56,11 +88,21 @@ func (d *decoder) digests() digestSet {
 		return nil
 	}
 	set := make(digestSet, len(encoded)/digestBytes)
-	for ; len(encoded) > 0; encoded = encoded[digestBytes:] {
-		set[binary.LittleEndian.Uint64(encoded)] = struct{}{}
+	for b := range slices.Chunk(encoded, digestBytes) {
+		held := heldDigest{sum: binary.LittleEndian.Uint64(b[8:]), bytes: int(binary.LittleEndian.Uint32(b[16:]))}
+		set[binary.LittleEndian.Uint64(b)] = held
 	}
 	delete(set, 0)
 	return set
+}
+
+// holdsMost reports whether the caller holds most of a group, which may be nil.
+func (s digestSet) holdsMost(group *logql.Digest) bool {
+	if group == nil {
+		return false
+	}
+	held, ok := s[group.Group]
+	return ok && group.Bytes-held.bytes <= min(held.bytes+fewBytes, manyBytes)
 }
 
 // selectOthers is src.Select without the chunks that the caller has, and the streams that are left without a chunk.
@@ -69,12 +111,13 @@ func (s digestSet) selectOthers(ctx context.Context, src logql.Queryable, sel lo
 		return src.Select(ctx, sel)
 	}
 	agreed := 0
-	sel.Held = func(digest uint64) bool {
-		_, held := s[digest]
-		if held {
-			agreed++
+	sel.Held = func(d logql.Digest) bool {
+		held, ok := s[d.Group]
+		if !ok || held.sum != d.Sum {
+			return false
 		}
-		return held
+		agreed++
+		return true
 	}
 	streams, err := src.Select(ctx, sel)
 	if err != nil {
@@ -82,9 +125,14 @@ func (s digestSet) selectOthers(ctx context.Context, src logql.Queryable, sel lo
 	}
 
 	// The source need not have left out all of them.
-	isHeld := func(c logql.LazyChunk) bool { return sel.Held(digestOf(c)) }
+	var groups []logql.Digest
+	isHeld := func(c logql.LazyChunk) bool {
+		group := findGroup(groups, digestOf(c).Group)
+		return group != nil && sel.Held(*group)
+	}
 	left := streams[:0]
 	for _, stream := range streams {
+		groups = appendGroups(groups[:0], stream.Chunks)
 		if stream.Chunks = slices.DeleteFunc(stream.Chunks, isHeld); len(stream.Chunks) > 0 {
 			left = append(left, stream)
 		}

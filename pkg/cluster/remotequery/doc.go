@@ -8,10 +8,11 @@
 //	  selectEncoder.chunk    chooses the form of each chunk (select_encoder.go)
 //	remoteChunk.Open         fetches a chunk that was not sent; remoteIndex.Read fetches some of its blocks
 //
-// The member sends as little as it can. It leaves out the chunks that the caller has too (digests.go), and sends only
-// the matches of a selective filter (matches.go). Of a large chunk it sends the IDs of the blocks (replica_blocks.go),
-// and holds the chunk until the caller's context ends (selections.go). What the member could not read is named in the
-// header of the response (lost_objects.go).
+// The member sends as little as it can. It leaves out the streams that the caller has too (digests.go), and sends only
+// the slices of those that the caller has for the most part (slices.go). Of other streams it sends the matches of a
+// selective filter (matches.go), or the IDs of a large chunk's blocks (replica_blocks.go). It holds the chunks until
+// the caller's context ends (selections.go). What the member could not read is named in the header of the response
+// (lost_objects.go).
 //
 // Adjacent releases run in one cluster, so a member serves all versions of the call select, and a Querier falls back to
 // the earlier ones.

@@ -64,26 +64,15 @@ func filterStages(text string) []syntax.Stage {
 	return nil
 }
 
-// matchLimit says when a chunk has too many matches, so that its blocks are offered instead: the matches exceed both
-// some bytes and one part in so many of the bytes that were searched.
-type matchLimit struct {
-	bytes int
-	part  int
-}
-
-var (
-	// fetchLimit weighs the matches against fetching compressed blocks.
-	fetchLimit = matchLimit{bytes: inlineBytes, part: 4}
-	// replicaLimit is for a caller with a share. That caller has a replica, and needs only the IDs of the blocks.
-	replicaLimit = matchLimit{bytes: 1 << 10, part: 32}
-)
+// fewMatches weighs matches against fetching compressed blocks. A chunk has too many if they exceed both inlineBytes
+// and one part in so many of the bytes that were searched.
+const fewMatches = 4
 
 // matchFinder finds the matches of one selection.
 type matchFinder struct {
 	pipe     *pipeline.Pipeline
 	planner  *blockplan.Planner
 	interval model.Interval
-	limit    matchLimit
 }
 
 // newMatchFinder returns nil if the selection has no valid stages.
@@ -95,16 +84,11 @@ func newMatchFinder(sel logql.Selection) *matchFinder {
 	if err != nil {
 		return nil
 	}
-	f := &matchFinder{
+	return &matchFinder{
 		pipe:     pipe,
 		planner:  blockplan.New(blockplan.Needs{First: sel.Interval.Start, Last: sel.Interval.End - 1, Pipeline: pipe}),
 		interval: sel.Interval,
-		limit:    fetchLimit,
 	}
-	if sel.Share != nil {
-		f.limit = replicaLimit
-	}
-	return f
 }
 
 // find returns the matches of a chunk. It returns nil if they are too many, or if the chunk cannot be read: the caller
@@ -139,7 +123,7 @@ func (f *matchFinder) find(ctx context.Context, stream labels.Labels, lazy logql
 			return nil
 		}
 		searched, sequence = searched+len(batch.Buf), steps[0].Sequence
-		if matches.Size() > max(f.limit.bytes, searched/f.limit.part) {
+		if matches.Size() > max(inlineBytes, searched/fewMatches) {
 			return nil
 		}
 	}

@@ -46,7 +46,7 @@ func TestMatches(t *testing.T) {
 		stream := logql.Stream{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}
 		Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{stream}}})
 		if older {
-			m.forget(selectMatches, selectReplica)
+			m.forget(selectMatches, selectReplica, selectSlices)
 		}
 		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
 		t.Cleanup(cancel)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/decbuf"
 	"logstore/pkg/cluster/rpc"
 )
@@ -15,15 +17,20 @@ const (
 	selectBlocks    = "select-blocks"
 	selectMatches   = "select-matches"
 	selectReplica   = "select-replica"
+	selectSlices    = "select-slices"
 	openName        = "open"
 	openBlocks      = "open-blocks"
+	openSlices      = "open-slices"
 	labelNamesName  = "label-names"
 	labelValuesName = "label-values"
 	seriesName      = "series"
 )
 
+// selectCalls are the versions of the call select. Each one extends the one before.
+var selectCalls = []string{selectName, selectBlocks, selectMatches, selectReplica, selectSlices}
+
 func init() {
-	for _, call := range []string{selectName, selectBlocks, selectMatches, selectReplica} {
+	for _, call := range selectCalls {
 		rpc.RegisterOperation(call, rpc.Operation{Name: selectName})
 	}
 	rpc.RegisterOperation(openName, rpc.Operation{Name: openName})
@@ -54,11 +61,14 @@ const (
 var errMessage = errors.New("bad message")
 
 // decoder reads the parts of a message; after a failure everything is zero.
-type decoder struct{ decbuf.Buf }
+type decoder struct {
+	decbuf.Buf
+	builder labels.ScratchBuilder
+}
 
 // newDecoder checks the version and returns a decoder of the rest.
 func newDecoder(b []byte) *decoder {
-	d := &decoder{decbuf.Buf{B: b}}
+	d := &decoder{Buf: decbuf.Buf{B: b}}
 	if v := d.Byte(); !d.Failed() && v != formatVersion {
 		d.Fail(fmt.Sprintf("version %d is not known here", v))
 	}

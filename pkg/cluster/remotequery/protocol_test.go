@@ -13,6 +13,8 @@ func TestOperations(t *testing.T) {
 		"select-blocks":  {"select", "select"},
 		"select-matches": {"select", "select"},
 		"select-replica": {"select", "select"},
+		"select-slices":  {"select", "select"},
+		"open-slices":    {"other", "other"},
 		"open":           {"open", "open"},
 		"open-blocks":    {"other", "other"},
 		"label-names":    {"label-names", "other"},

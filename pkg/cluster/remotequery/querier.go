@@ -14,6 +14,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/digest"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -67,7 +68,13 @@ func (q *Querier) SelectOthers(ctx context.Context, sel logql.Selection, held Di
 	calls := []struct {
 		name    string
 		request []byte
-	}{{selectReplica, digested}, {selectMatches, filtered}, {selectBlocks, req}, {selectName, req}}
+	}{
+		{selectSlices, digested},
+		{selectReplica, decbuf.AppendString(filtered, "")},
+		{selectMatches, filtered},
+		{selectBlocks, req},
+		{selectName, req},
+	}
 	var streams []logql.Stream
 	for _, call := range calls {
 		if streams, err = q.selectBy(ctx, call.name, id, call.request); !errors.Is(err, rpc.ErrUnknown) {
@@ -83,7 +90,7 @@ func (q *Querier) selectBy(ctx context.Context, name, tenant string, req []byte)
 	if err != nil {
 		return nil, err
 	}
-	r := &selectReader{source: q, tenant: tenant, selection: &remoteSelection{}}
+	r := &selectReader{source: q, tenant: tenant, selection: &remoteSelection{}, withSlices: name == selectSlices}
 	for first := true; !r.done; first = false {
 		b, err := messages.Next()
 		if first && err == nil {
@@ -119,6 +126,8 @@ type selectReader struct {
 	selection *remoteSelection
 	streams   []logql.Stream
 	done      bool
+	// withSlices is set if the chunks in memory come with their slices.
+	withSlices bool
 	// leased is how many of the streams count against the query's memory.
 	leased int
 }
@@ -168,6 +177,10 @@ func (r *selectReader) chunk(d *decoder) logql.LazyChunk {
 	default:
 		d.Fail("unknown kind of chunk")
 	}
+	if r.withSlices {
+		p.digest.Group, p.slices = d.Le64(), d.slices()
+		p.digest.Sum, p.digest.Bytes = p.slices.Total()
+	}
 	return p
 }
 
@@ -183,6 +196,9 @@ type remoteChunk struct {
 	number  int
 	// blocks are the blocks of a chunk that was not sent, if the member sent their IDs.
 	blocks []identifiedBlock
+	// digest and slices are empty if the member is of an earlier release.
+	digest logql.Digest
+	slices digest.Slices
 }
 
 // Key returns the key of the chunk, if it has one already.

@@ -208,6 +208,9 @@ func FuzzSelect(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := &selectReader{source: New("", Deps{BucketChunk: func(model.ChunkRef) logql.LazyChunk { return &bucketChunk{} }}), selection: &remoteSelection{}}
 		_ = r.message(b) // it must not panic
+		r.withSlices = true
+		_ = r.message(b)
+		_, _ = newSelections().serveSlices(t.Context(), b)
 		d := newDecoder(b)
 		_ = d.selection()
 		_, _ = readStrings(b)

@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
+	"logstore/pkg/format/digest"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -23,6 +24,8 @@ type replicaChunk struct {
 }
 
 func (p *replicaChunk) Open(context.Context) (*chunk.Chunk, error) { return p.content, nil }
+func (p *replicaChunk) Digest() logql.Digest                       { return logql.Digest{} }
+func (p *replicaChunk) Slices(_, _ int64) digest.Slices            { return nil }
 func (p *replicaChunk) Texts() int                                 { return p.content.Texts() }
 func (p *replicaChunk) Size(i int) int                             { return p.content.Blocks[i].Size }
 func (p *replicaChunk) ID(i int) chunk.BlockID                     { return p.content.Blocks[i].ID() }
@@ -53,13 +56,11 @@ func TestReplicaBlocks(t *testing.T) {
 			b.Replace(index, sealed)
 		}
 	}
-	for _, older := range []bool{false, true} {
-		m := startMember(t)
+	for _, known := range []int{len(selectCalls), len(selectCalls) - 1, 1} {
+		m, older := startMember(t), known == 1
 		held := &replicaChunk{content: b.Chunk()}
 		Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}}}})
-		if older {
-			m.forget(selectBlocks, selectMatches, selectReplica)
-		}
+		m.forget(selectCalls[known:]...)
 		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
 		defer cancel()
 		streams, err := m.querier().Select(ctx, testSelection())

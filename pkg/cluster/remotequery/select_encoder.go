@@ -8,7 +8,9 @@ import (
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/digest"
 	"logstore/pkg/logql"
+	"logstore/pkg/model"
 )
 
 const (
@@ -37,18 +39,19 @@ type selectEncoder struct {
 	symbolSums bool
 	// finder is nil if the caller has sent no filters.
 	finder *matchFinder
-	// hasReplica is set if the caller holds most of the streams itself. It then gets the block IDs of small chunks,
-	// too.
-	hasReplica bool
+	// withSlices is set if the caller gets the slices of each chunk that overlap the interval.
+	withSlices bool
+	interval   model.Interval
 
 	b      []byte
-	chunks []byte // of the current stream
+	chunks []byte         // of the current stream
+	groups []logql.Digest // of the current stream
 	inline int
 	later  []heldChunk
 }
 
 func (e *selectEncoder) stream(s *logql.Stream) error {
-	e.chunks = e.chunks[:0]
+	e.chunks, e.groups = e.chunks[:0], appendGroups(e.groups[:0], s.Chunks)
 	count := 0
 	for _, p := range s.Chunks {
 		before := len(e.chunks)
@@ -78,6 +81,12 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 		e.chunks = appendRef(append(e.chunks, chunkRef), ref)
 		return nil
 	}
+	if e.held.holdsMost(findGroup(e.groups, digestOf(p).Group)) {
+		group, sliced := e.slicesOf(p)
+		e.hold(heldChunk{LazyChunk: p})
+		e.slices(group, sliced)
+		return nil
+	}
 	if e.finder != nil && e.inline <= inlineTotal {
 		if matches := e.finder.find(e.ctx, stream, p); matches != nil {
 			// A key is sent even without matches, so that the caller does not search the chunk in the bucket.
@@ -87,21 +96,21 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 			return e.content(chunkMatches, p, matches)
 		}
 	}
-	if sized, ok := p.(sizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal || e.hasReplica {
+
+	group, sliced := e.slicesOf(p) // They precede the snapshot of the blocks, which must have all their entries.
+	err := e.blocks(p)
+	e.slices(group, sliced)
+	return err
+}
+
+// blocks appends a small chunk with its entries, and another one with the IDs of its blocks.
+func (e *selectEncoder) blocks(p logql.LazyChunk) error {
+	if sized, ok := p.(sizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal {
 		held := heldChunk{LazyChunk: p}
 		if r, ok := p.(logql.ReplicaChunk); ok && e.identify {
 			held.index, _ = r.ReplicaIndex(e.ctx) // opening the chunk returns the error again
 		}
-		kind := chunkLater
-		if held.index != nil {
-			kind = chunkBlocks
-		}
-		e.head(kind, p)
-		e.chunks = binary.AppendUvarint(e.chunks, uint64(len(e.later)))
-		if held.index != nil {
-			e.chunks = appendBlockIDs(e.chunks, held.index, e.symbolSums)
-		}
-		e.later = append(e.later, held)
+		e.hold(held)
 		return nil
 	}
 	c, err := p.Open(e.ctx)
@@ -109,6 +118,40 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 		return err
 	}
 	return e.content(chunkInline, p, c)
+}
+
+// hold appends a chunk that the caller may fetch later.
+func (e *selectEncoder) hold(held heldChunk) {
+	kind := chunkLater
+	if held.index != nil {
+		kind = chunkBlocks
+	}
+	e.head(kind, held.LazyChunk)
+	e.chunks = binary.AppendUvarint(e.chunks, uint64(len(e.later)))
+	if held.index != nil {
+		e.chunks = appendBlockIDs(e.chunks, held.index, e.symbolSums)
+	}
+	e.later = append(e.later, held)
+}
+
+// slicesOf returns the slices of a chunk in the interval. The group is 0 if they are unknown.
+func (e *selectEncoder) slicesOf(p logql.LazyChunk) (group uint64, sliced digest.Slices) {
+	replica, ok := p.(logql.ReplicaChunk)
+	if !ok || !e.withSlices {
+		return 0, nil
+	}
+	selected := replica.Digest()
+	sliced = replica.Slices(e.interval.Start, e.interval.End-1)
+	if _, bytes := sliced.Total(); bytes < selected.Bytes {
+		return 0, nil // The chunk has lost a page since Select, and its slices with it.
+	}
+	return selected.Group, sliced
+}
+
+func (e *selectEncoder) slices(group uint64, sliced digest.Slices) {
+	if e.withSlices {
+		e.chunks = appendSlices(binary.LittleEndian.AppendUint64(e.chunks, group), sliced)
+	}
 }
 
 func (e *selectEncoder) head(kind byte, p logql.LazyChunk) {

@@ -2,6 +2,7 @@ package remotequery
 
 import (
 	"encoding/binary"
+	"unsafe"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -70,10 +71,11 @@ func appendLabels(b []byte, lbls labels.Labels) []byte {
 
 func (d *decoder) labels() labels.Labels {
 	n := d.Count(1)
-	b := labels.NewScratchBuilder(n)
+	b := &d.builder
+	b.Reset()
 	last := ""
 	for i := range n {
-		name, value := d.Text(), d.Text()
+		name, value := d.borrowedText(), d.borrowedText() // Labels copies them.
 		if i > 0 && name <= last && !d.Failed() {
 			d.Fail("labels do not ascend")
 		}
@@ -84,6 +86,11 @@ func (d *decoder) labels() labels.Labels {
 		last = name
 	}
 	return b.Labels()
+}
+
+func (d *decoder) borrowedText() string {
+	b := d.Section()
+	return unsafe.String(unsafe.SliceData(b), len(b))
 }
 
 func appendRef(b []byte, ref model.ChunkRef) []byte {

@@ -38,13 +38,14 @@ func Serve(s *rpc.Server, src Source) {
 	if h.enter == nil {
 		h.enter = func(ctx context.Context) context.Context { return ctx }
 	}
-	for _, name := range []string{selectName, selectBlocks, selectMatches, selectReplica} {
+	for _, name := range selectCalls {
 		s.HandleStream(name, func(ctx context.Context, req []byte, send func([]byte) error) error {
 			return h.serveSelect(ctx, name, req, send)
 		})
 	}
 	s.Handle(openName, h.open.serveChunk)
 	s.Handle(openBlocks, h.open.serveBlocks)
+	s.Handle(openSlices, h.open.serveSlices)
 	s.Handle(labelNamesName, h.serveLabelNames)
 	s.Handle(labelValuesName, h.serveLabelValues)
 	s.Handle(seriesName, h.serveSeries)
@@ -55,11 +56,14 @@ func Serve(s *rpc.Server, src Source) {
 func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, send func([]byte) error) error {
 	d := newDecoder(req)
 	sel := d.selection()
-	if name == selectMatches || name == selectReplica {
+	if name != selectName && name != selectBlocks {
 		sel.Stages, sel.Share = filterStages(d.Text()), ReadShare(&d.Buf)
 	}
 	var held digestSet
-	if name == selectReplica {
+	switch name {
+	case selectReplica:
+		d.Section() // These digests are of another kind. The caller compares the IDs of the blocks instead.
+	case selectSlices:
 		held = d.digests()
 	}
 	if err := d.end(); err != nil {
@@ -70,9 +74,10 @@ func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, sen
 		ctx:        h.enter(ctx),
 		send:       send,
 		identify:   name != selectName,
-		symbolSums: name == selectReplica,
+		symbolSums: name == selectReplica || name == selectSlices,
+		withSlices: name == selectSlices,
+		interval:   sel.Interval,
 		finder:     newMatchFinder(sel),
-		hasReplica: sel.Share != nil,
 	})
 }
 

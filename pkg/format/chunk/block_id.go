@@ -1,9 +1,12 @@
 package chunk
 
-import "hash/crc32"
+import (
+	"hash/crc32"
+
+	"logstore/internal/decbuf"
+)
 
 // BlockID identifies a block among those of one stream, without decompressing it. It covers neither tenant nor labels.
-// Replicas that got the same pushes have blocks with the same IDs.
 type BlockID struct {
 	MinTime, MaxTime int64
 	Entries          int
@@ -32,4 +35,27 @@ func (b *Block) ID() BlockID {
 		id.SymbolSum = b.symbolSum(id.Symbols)
 	}
 	return id
+}
+
+// symbolSum returns the checksum of the first symbols of a block. The block's bytes have only the numbers of the
+// symbols, which may be equal for entries that differ in a value of their metadata.
+func (b *Block) symbolSum(symbols int) uint32 {
+	if symbols == 0 {
+		return 0
+	}
+	s := b.Symbols
+	if symbols < len(s.strings) {
+		return sumOfTexts(s.strings[:symbols])
+	}
+	// All blocks of a chunk share the table.
+	s.summed.Do(func() { s.textSum = sumOfTexts(s.strings) })
+	return s.textSum
+}
+
+func sumOfTexts(symbols []string) uint32 {
+	var texts []byte
+	for _, symbol := range symbols {
+		texts = decbuf.AppendString(texts, symbol)
+	}
+	return crc32.Checksum(texts, castagnoli)
 }

@@ -20,10 +20,8 @@
 // # Answers in place of lines
 //
 // Shares (shares.go) lets the querier evaluate each stream on a member that holds it. It asks the members for the sizes
-// of their streams, unless the ring tells that this member and any peer hold all. Other replicas leave out the chunks
-// that equal the evaluating member's, by their digests (package remotequery). Of the other chunks that member gets only
-// the IDs of the blocks, and fetches the blocks that it lacks (replicas.go). Apart from that, members apply the filters
-// of a query to their memory, and send the matches.
+// of their streams, unless a recent query has. The evaluating member reads only what it lacks of the other replicas
+// (replicas.go). For streams that it does not hold, members apply the filters of a query, and send the matches.
 //
 // # Surveys
 //

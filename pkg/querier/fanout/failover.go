@@ -2,72 +2,103 @@ package fanout
 
 import (
 	"context"
+	"math"
+	"slices"
 
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/logql"
+	"logstore/pkg/format/digest"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
 )
 
-// readElsewhere reads a block whose member has failed from another replica, or from the bucket. It reports false if
-// there is no other copy.
+// otherCopies returns the blocks that other copies have in [first, last], for a chunk whose peer has failed. Their
+// slices may have been dropped because this chunk had them.
 //
 // The failure of each copy must be known, because the ledger assumes that one missing member costs no line. So a member
-// that fails is reported to the ledger, and a failure of the bucket is an error.
-func (x *replicatedIndex) readElsewhere(
-	ctx context.Context, block int, opts logql.ReadOptions, b *chunk.Block,
-) (bool, error) {
-	for _, at := range x.others[block] {
-		r := x.replicas[at.replica]
-		c, err := r.Read(ctx, []int{at.block}, opts)
-		if err == nil {
-			*b = c.Blocks[0]
-			return true, nil
-		}
-		if r.member == nil || ctx.Err() != nil {
-			return false, err
-		}
-		r.member.read.goWithout(r.member.member, err)
-	}
-
-	if x.stored == nil {
-		return false, nil
-	}
-	c, err := x.stored.Open(ctx)
-	if err != nil {
-		return false, err
-	}
-
-	want := &x.blocks[block]
-	sum, length, _ := x.Sum(block)
-	for i := range c.Blocks {
-		if s := &c.Blocks[i]; s.MinTime == want.MinTime && s.Sum() == sum && s.Bytes() == length {
-			*b = *s
-			return true, nil
-		}
-	}
-
-	// A small chunk is cut into blocks and compressed only for its object.
-	return copyRange(c, want.MinTime, want.MaxTime, b)
-}
-
-// copyRange makes a block of the entries that a chunk has in the closed range [first, last]. It reports false if there
-// are none.
-func copyRange(c *chunk.Chunk, first, last int64, b *chunk.Block) (bool, error) {
-	builder := chunk.NewBuilder(chunk.Version4)
-	it := chunk.Iterate(c)
-	defer it.Close()
-
-	for it.Next() && it.Timestamp() <= last {
-		if it.Timestamp() < first {
+// that fails is reported to the ledger unless another copy is known to be equal, and a failure of the bucket is an
+// error.
+func (p *peerChunk) otherCopies(ctx context.Context, first, last int64, failure error) (*chunk.Chunk, error) {
+	wanted := digest.Slices{{First: first, Last: last}}
+	found := &chunk.Chunk{Sequence: chunk.LastSequence}
+	for _, other := range slices.Concat(p.sameKey, p.replicas) {
+		if from, through := other.Bounds(); other.member == p.member || from > last || through < first {
 			continue
 		}
-		if err := builder.Append(it.Timestamp(), it.Line(), it.Metadata()); err != nil {
-			return false, err
+		c, err := other.fetch(ctx, wanted)
+		switch {
+		case ctx.Err() != nil:
+		case err != nil:
+			p.read.goWithout(*other.member, err)
+		case p.equals(other):
+			return c, nil
+		default:
+			found.Blocks, found.Sequence = append(found.Blocks, c.Blocks...), min(found.Sequence, c.Sequence)
 		}
 	}
-	if it.Err() != nil || builder.Entries() == 0 {
-		return false, it.Err()
+	if ctx.Err() != nil {
+		return nil, failure
 	}
+	if p.stored != nil {
+		return p.stored.Open(ctx)
+	}
+	p.read.goWithout(*p.member, failure)
+	return found, nil
+}
 
-	*b = builder.Chunk().Blocks[0]
-	return true, nil
+// equals reports whether another copy is known to have the same entries.
+func (p *peerChunk) equals(other *peerChunk) bool {
+	return slices.Contains(p.sameKey, other) || p.remote.Digest() == other.remote.Digest()
+}
+
+// openElsewhere is Open for a chunk whose peer has failed.
+func (p *peerChunk) openElsewhere(ctx context.Context, failure error) (*chunk.Chunk, error) {
+	first, last := p.Bounds()
+	others, err := p.otherCopies(ctx, first, last, failure)
+	if err != nil {
+		return nil, err
+	}
+	if from, through, _ := others.Bounds(); from >= first && through <= last {
+		return others, nil
+	}
+	b, err := replacementOf(&skipindex.Block{MinTime: first, MaxTime: last, Entries: 1}, others)
+	return &chunk.Chunk{Blocks: []chunk.Block{b}, Sequence: others.Sequence}, err
+}
+
+// readElsewhere is Read for a chunk whose peer has failed. Blocks without another copy are empty.
+func (x *peerIndex) readElsewhere(ctx context.Context, blocks []int, failure error) (*chunk.Chunk, error) {
+	first, last := int64(math.MaxInt64), int64(math.MinInt64)
+	for _, block := range blocks {
+		first, last = min(first, x.blocks[block].MinTime), max(last, x.blocks[block].MaxTime)
+	}
+	others, err := x.chunk.otherCopies(ctx, first, last, failure)
+	if err != nil {
+		return nil, err
+	}
+	c := &chunk.Chunk{Blocks: make([]chunk.Block, len(blocks)), Sequence: others.Sequence}
+	for k, block := range blocks {
+		if c.Blocks[k], err = replacementOf(&x.blocks[block], others); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// replacementOf makes a block of the entries that other copies have at the times of a lost block. It must have no
+// other times, because the query has decided by them which blocks it merges.
+func replacementOf(lost *skipindex.Block, others *chunk.Chunk) (chunk.Block, error) {
+	opts := chunk.MergeOptions{
+		BlockSize: chunk.MaxBlockBytes,
+		Version:   chunk.Version4,
+		Keep:      func(ts int64, _ []byte, _ []model.Pair) bool { return lost.Touches(ts, ts) },
+	}
+	builder, err := chunk.Merge(opts, &chunk.Chunk{Blocks: blocksOverlapping(others.Blocks, lost.MinTime, lost.MaxTime)})
+	switch {
+	case err != nil:
+		return chunk.Block{}, err
+	case builder.Blocks() > 0:
+		return chunk.Block{}, chunk.ErrTooLarge
+	case builder.Entries() == 0:
+		return chunk.Placeholder(1).Blocks[0], nil
+	}
+	return builder.Chunk().Blocks[0], nil
 }

@@ -28,11 +28,13 @@ import (
 // as long as they can be reached; queries do not wait for unresponsive ones. Each member that a read goes without is
 // reported to the ledger, which records in the FetchStats of the context what the answer may lack.
 type Members struct {
-	deps      MembersDeps
-	described *descriptions
-	failed    prometheus.Counter
-	missing   prometheus.Counter
-	skipped   prometheus.Counter
+	deps        MembersDeps
+	described   *descriptions
+	differences *differences
+	shares      *recentShares
+	failed      prometheus.Counter
+	missing     prometheus.Counter
+	skipped     prometheus.Counter
 }
 
 // MembersDeps are the dependencies of Members.
@@ -42,10 +44,8 @@ type MembersDeps struct {
 	Remote func(ring.Member) logql.Queryable
 	// Readable appends the members with lines.
 	Readable func(dst []ring.Member) []ring.Member
-	// NonReplicas returns how many members are no replicas of a stream, and Owns reports whether this member is one of
-	// the stream with a labels.StableHash. Both are nil if that is unknown.
+	// NonReplicas returns how many members are no replicas of a stream. It is nil if that is unknown.
 	NonReplicas func() int
-	Owns        func(tenant string, stream uint64) bool
 	// PeerState returns the state of the member at an address.
 	PeerState func(ctx context.Context, addr string) rpc.PeerState
 	// Ledger says which members a read must query, and decides what an answer may lack.
@@ -62,7 +62,7 @@ var _ logql.Queryable = (*Members)(nil)
 func NewMembers(deps MembersDeps) *Members {
 	f := promauto.With(deps.Registerer)
 	return &Members{
-		deps: deps, described: newDescriptions(deps.Describe),
+		deps: deps, described: newDescriptions(deps.Describe), differences: newDifferences(), shares: newRecentShares(),
 		failed: f.NewCounter(prometheus.CounterOpts{
 			Name: "logstore_querier_member_failures_total", Help: "Total number of members that failed during a query, which continued without them.",
 		}),
@@ -171,11 +171,12 @@ type replicaSource interface {
 	SelectOthers(ctx context.Context, sel logql.Selection, held remotequery.Digests) ([]logql.Stream, error)
 }
 
-// Select returns the streams of all members. Replicas of a chunk, which have equal keys, are merged into one chunk, and
-// so are those of a stream that have no key yet.
+// Select returns the streams of all members, without most of what several of them hold (replicas.go).
 func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+	id, _ := tenant.ID(ctx) // Without a tenant, the sources fail.
 	var mu sync.Mutex
-	var lists [][]logql.Stream
+	// The streams of this member are under "". Entries with one timestamp keep their order if members keep theirs.
+	byMember := map[string][]logql.Stream{}
 	// This member is read first, so that the others can leave out what it has.
 	own := sync.OnceValues(func() ([]logql.Stream, error) {
 		streams, err := m.deps.Own.Select(ctx, sel)
@@ -184,7 +185,7 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		lists = append(lists, streams)
+		byMember[""] = streams
 		return streams, nil
 	})
 	held := sync.OnceValue(func() remotequery.Digests {
@@ -214,38 +215,31 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 			for k, p := range streams[i].Chunks {
 				// Chunks in the bucket do not fail with the member.
 				if replica, ok := p.(logql.ReplicaChunk); ok {
-					streams[i].Chunks[k] = &memberChunk{ReplicaChunk: replica, read: r, member: member}
+					streams[i].Chunks[k] = &peerChunk{
+						remote:    replica,
+						member:    &member,
+						read:      r,
+						described: streamDescriptions{all: m.described, tenant: id, stream: streams[i].Labels},
+						wanted:    allTime,
+					}
 				}
 			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		lists = append(lists, streams)
+		byMember[member.ID] = streams
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	streams := joinStreams(lists)
-	id, _ := tenant.ID(ctx) // Without a tenant, no description is cached.
-	for i := range streams {
-		described := streamDescriptions{all: m.described, tenant: id, stream: streams[i].Labels}
-		streams[i].Chunks = joinReplicas(streams[i].Chunks, described)
+	var lists [][]logql.Stream
+	for _, member := range slices.Sorted(maps.Keys(byMember)) {
+		lists = append(lists, byMember[member])
 	}
-	return streams, nil
+	replicas := &comparison{differences: m.differences, tenant: id}
+	return replicas.reduce(ctx, joinStreams(lists))
 }
-
-// memberChunk is a chunk of a member, with its replicas on others. It is read only through a replicatedChunk, which
-// fails over to them.
-type memberChunk struct {
-	logql.ReplicaChunk
-	read   *read
-	member ring.Member
-	others []logql.LazyChunk
-}
-
-// AddOther adds a replica of the chunk.
-func (p *memberChunk) AddOther(other logql.LazyChunk) { p.others = append(p.others, other) }
 
 // LabelNames returns the names of all members.
 func (m *Members) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {

@@ -3,338 +3,161 @@ package fanout
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
-	"sync"
 
-	"logstore/internal/mapped"
-	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/skipindex"
+	"logstore/pkg/cluster/remotequery"
+	"logstore/pkg/format/digest"
 	"logstore/pkg/logql"
 )
 
-// replicatedChunk is what members have of one stream in memory: one chunk that was or is being flushed, or chunks that
-// have no key yet and overlap. Replicas that got the same pushes have the same blocks. These are deduplicated, and read
-// from this process if it has them.
-type replicatedChunk struct {
-	logql.Unindexed
-	key         string
-	first, last int64
-	chunks      []logql.LazyChunk
-	// stored is the chunk in the bucket, if it is there.
-	stored    logql.LazyChunk
-	described streamDescriptions
+// A query reads the chunks of this member as a single process does. Of each other copy of a stream it reads only what
+// the copies before it lack:
+//
+//  1. A peer leaves out the streams whose digests equal those of this member (package remotequery).
+//  2. Of the other streams it sends the slices (package digest). The slices that an earlier copy has are dropped.
+//  3. If this member holds most of the stream, it fetches the remaining slices, with one call for each peer, and
+//     subtracts its own entries. The difference is cached, and takes the place of the peer's chunk (differences.go).
+//  4. Otherwise the query reads the peer's blocks that overlap these slices, when it needs them (peer_chunk.go).
+//
+// Chunks that peers have stored are reduced in the same way (covers.go). Each step drops only entries that the query
+// reads elsewhere, and the engine drops the duplicates that are left.
 
-	mu    sync.Mutex
-	index *replicatedIndex
+const (
+	// maxDiffering bounds the bytes of the slices that are read to find the difference of one chunk.
+	maxDiffering = 1 << 20
+	// maxPending is the size of the slices at which a comparison fetches them before it goes on.
+	maxPending = 4 << 20
+)
+
+// ownCopy is what this member holds of a group of chunks (logql.Digest).
+type ownCopy struct {
+	group  uint64
+	chunks []logql.ReplicaChunk
+	slices digest.Copy
 }
 
-var _ logql.LazyChunk = (*replicatedChunk)(nil)
-
-// joinReplicas merges the chunks of other members with the replicas in this process to chunks with a block index.
-func joinReplicas(chunks []logql.LazyChunk, described streamDescriptions) []logql.LazyChunk {
-	if !slices.ContainsFunc(chunks, isRemote) {
-		return chunks
-	}
-	var own, remote []logql.LazyChunk
-	left := chunks[:0]
-	for _, p := range chunks {
-		switch {
-		case !isReplica(p) || !isRemote(p) && p.Key() != "":
-			left = append(left, p)
-		case p.Key() != "":
-			joined := &replicatedChunk{key: p.Key(), described: described}
-			joined.add(p)
-			for _, other := range p.(*memberChunk).others {
-				joined.AddOther(other)
-			}
-			left = append(left, joined)
-		case isRemote(p):
-			remote = append(remote, p)
-		default:
-			own = append(own, p)
+// ownCopyOf returns this member's copy among the chunks of a stream, as far as it overlaps [first, last].
+func ownCopyOf(chunks []logql.LazyChunk, group uint64, first, last int64) *ownCopy {
+	own := &ownCopy{group: group}
+	for _, c := range chunks {
+		if replica, ok := c.(logql.ReplicaChunk); ok && replica.Digest().Group == group {
+			own.chunks = append(own.chunks, replica)
+			own.slices = append(own.slices, certainSlices(replica, first, last))
 		}
 	}
-
-	// The order of blocks is the order of entries with one timestamp, so a replica that has begun late follows the others.
-	keyless := slices.Concat(own, remote)
-	slices.SortStableFunc(keyless, func(a, b logql.LazyChunk) int {
-		firstA, lastA := a.Bounds()
-		firstB, lastB := b.Bounds()
-		return cmp.Or(cmp.Compare(firstA, firstB), cmp.Compare(lastA, lastB))
-	})
-	for len(keyless) > 0 {
-		n := countReplicas(keyless)
-		joined := &replicatedChunk{described: described}
-		for _, p := range keyless[:n] {
-			joined.add(p)
-		}
-		left, keyless = append(left, joined), keyless[n:]
-	}
-	return left
+	return own
 }
 
-// countReplicas returns how many of some sorted chunks, from the first one on, are taken for replicas of each other.
-// Chunks that follow each other are not joined: a chunk that has a key already may belong between them.
-func countReplicas(chunks []logql.LazyChunk) int {
-	begin, end := chunks[0].Bounds()
-	for n := 1; n < len(chunks); n++ {
-		first, last := chunks[n].Bounds()
-		switch {
-		case first < end:
-			end = max(end, last)
-		case first != begin || last != end:
-			return n
-		case memberOf(chunks[n]) == memberOf(chunks[n-1]):
-			return 1 // One timestamp fills several chunks, and their bounds do not tell which are replicas.
-		}
-	}
-	return len(chunks)
+// certainSlices returns slices whose entries a query of the chunk is sure to see. It may ignore the entries that have
+// arrived beyond the bounds of Select.
+func certainSlices(c logql.ReplicaChunk, first, last int64) digest.Slices {
+	return c.Slices(first, last).Inside(c.Bounds())
 }
 
-// memberOf returns the ID of the member that has a chunk. It is empty for this process.
-func memberOf(p logql.LazyChunk) string {
-	if remote, ok := p.(*memberChunk); ok {
-		return remote.member.ID
+// sum returns the sum of the slices that overlap the closed range [first, last].
+func (o *ownCopy) sum(first, last int64) (total uint64) {
+	for _, all := range o.slices {
+		sum, _ := all.Overlapping(first, last).Total()
+		total += sum
 	}
-	return ""
+	return total
 }
 
-// isRemote reports whether a chunk is read from another member.
-func isRemote(p logql.LazyChunk) bool { _, ok := p.(*memberChunk); return ok }
-
-// isReplica reports whether a chunk has a replica index of its blocks.
-func isReplica(p logql.LazyChunk) bool {
-	_, ok := p.(logql.ReplicaChunk)
-	return ok
+// comparison reduces the chunks of peers in one Select.
+type comparison struct {
+	differences *differences
+	tenant      string
+	// pending has the groups with differences that are not cached, and pendingBytes the size of their slices.
+	pending      []*differingGroup
+	pendingBytes int
 }
 
-// add adds a replica.
-func (p *replicatedChunk) add(c logql.LazyChunk) {
-	first, last := c.Bounds()
-	if len(p.chunks) == 0 {
-		p.first, p.last = first, last
-	}
-	p.first, p.last = min(p.first, first), max(p.last, last)
-	p.chunks = append(p.chunks, c)
-}
-
-// AddOther adds another replica, or the chunk in the bucket.
-func (p *replicatedChunk) AddOther(other logql.LazyChunk) {
-	if isReplica(other) {
-		p.chunks = append(p.chunks, other)
-	} else {
-		p.stored = other
-	}
-}
-
-// Key implements logql.LazyChunk.
-func (p *replicatedChunk) Key() string { return p.key }
-
-// Bounds implements logql.LazyChunk.
-func (p *replicatedChunk) Bounds() (first, last int64) { return p.first, p.last }
-
-// Open implements logql.LazyChunk.
-func (p *replicatedChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
-	x, err := p.open(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if x.onlyStored() {
-		return p.stored.Open(ctx)
-	}
-	all := make([]int, len(x.blocks))
-	for i := range all {
-		all[i] = i
-	}
-	return x.Read(ctx, all, logql.ReadOptions{})
-}
-
-// BlockIndex implements logql.LazyChunk.
-func (p *replicatedChunk) BlockIndex(ctx context.Context, pins *mapped.Pins, want skipindex.Parts) (logql.BlockIndex, error) {
-	x, err := p.open(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if !x.onlyStored() {
-		return x, nil
-	}
-	return p.stored.BlockIndex(ctx, pins, want)
-}
-
-// open builds the index of the blocks, once.
-func (p *replicatedChunk) open(ctx context.Context) (*replicatedIndex, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.index != nil {
-		return p.index, nil
-	}
-	x := &replicatedIndex{described: p.described, stored: p.stored}
-	var replicas []replica
-	for _, c := range p.chunks {
-		replica := replica{}
-		replica.member, _ = c.(*memberChunk)
-		var err error
-		replica.ReplicaIndex, err = c.(logql.ReplicaChunk).ReplicaIndex(ctx)
-		if err != nil {
-			if replica.member == nil || ctx.Err() != nil {
+// reduce removes from the streams of all members what several of them hold.
+func (c *comparison) reduce(ctx context.Context, streams []logql.Stream) ([]logql.Stream, error) {
+	for i := range streams {
+		c.compareStream(streams[i].Chunks)
+		if c.pendingBytes >= maxPending || i == len(streams)-1 {
+			if err := c.resolvePending(ctx); err != nil {
 				return nil, err
 			}
-			replica.member.read.goWithout(replica.member.member, err)
-			continue
-		}
-		replicas = append(replicas, replica)
-	}
-	known := map[chunk.BlockID]int{}
-	for _, r := range replicas {
-		x.add(r, known, func(id chunk.BlockID) bool { return r.member != nil && continuedHere(ctx, replicas, id) })
-	}
-	p.index = x
-	return x, nil
-}
-
-// continuedHere reports whether this process has all entries of another member's head block, and later ones. That is
-// usual while pushes arrive, because the replicas are not looked at in the same instant.
-func continuedHere(ctx context.Context, replicas []replica, id chunk.BlockID) bool {
-	for _, r := range replicas {
-		head := len(r.Blocks()) - 1
-		if r.member != nil || id.Sealed || head < 0 {
-			continue
-		}
-		if b := &r.Blocks()[head]; b.Entries <= id.Entries || b.MinTime > id.MinTime || b.MaxTime < id.MaxTime {
-			continue
-		}
-		if c, err := r.Read(ctx, []int{head}, logql.ReadOptions{}); err == nil && c.Blocks[0].Continues(id) {
-			return true
 		}
 	}
-	return false
-}
-
-// replica is the block index of one member's chunk.
-type replica struct {
-	logql.ReplicaIndex
-	member *memberChunk // nil for this process
-}
-
-// blockPlace is a block of a replica.
-type blockPlace struct{ replica, block int }
-
-// replicatedIndex has the blocks of several replicas.
-type replicatedIndex struct {
-	replicas []replica
-	blocks   []skipindex.Block
-	// places is the replica that each block is read from, and others has further replicas of it.
-	places    []blockPlace
-	others    map[int][]blockPlace
-	stored    logql.LazyChunk
-	described streamDescriptions
-}
-
-// onlyStored reports whether the chunk is in the bucket, and no member has it in memory any more: they have stopped
-// since the query began.
-func (x *replicatedIndex) onlyStored() bool { return len(x.replicas) == 0 && x.stored != nil }
-
-// add adds the blocks of a replica that no other had, and that are not a part of another block.
-func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int, isPart func(chunk.BlockID) bool) {
-	n := len(x.replicas)
-	x.replicas = append(x.replicas, r)
-	for i, b := range r.Blocks() {
-		if b.Entries == 0 {
-			continue
-		}
-		id, at := r.ID(i), blockPlace{n, i}
-		if k, ok := known[id]; ok && id.CoversMetadata() {
-			if x.others == nil {
-				x.others = map[int][]blockPlace{}
+	reduceCovers := c.reduceCovers
+	for i := range streams {
+		s := &streams[i]
+		s.Reduce = reduceCovers
+		left := s.Chunks[:0]
+		for _, lazy := range s.Chunks {
+			if p, ok := lazy.(*peerChunk); ok {
+				lazy = p.reduced()
 			}
-			if r.member == nil && x.replicas[x.places[k].replica].member != nil { // Reading it here saves a call.
-				x.places[k], at = at, x.places[k]
-				if b.Unique {
-					x.blocks[k] = b
-				}
-			}
-			x.others[k] = append(x.others[k], at)
-			equalReplicas.Taken(1)
-			continue
-		}
-		if isPart(id) {
-			continue
-		}
-		known[id] = len(x.blocks)
-		if !b.Unique && id.Sealed { // its member has not described it
-			if d, ok := x.described.of(id); ok {
-				b = d
-				cachedDescriptions.Taken(1)
+			if lazy != nil {
+				left = append(left, lazy)
 			}
 		}
-		x.blocks = append(x.blocks, b)
-		x.places = append(x.places, at)
+		s.Chunks = left
+	}
+	return slices.DeleteFunc(streams, func(s logql.Stream) bool { return len(s.Chunks) == 0 }), nil
+}
+
+func (c *comparison) compareStream(chunks []logql.LazyChunk) {
+	var peers []*peerChunk
+	for _, lazy := range chunks {
+		if p, ok := lazy.(*peerChunk); ok && p.group() != 0 {
+			peers = append(peers, p)
+		}
+	}
+	// Each query has the peers in the same order, so that it finds the differences of the previous one.
+	slices.SortStableFunc(peers, func(a, b *peerChunk) int { return cmp.Compare(a.group(), b.group()) })
+	for len(peers) > 0 {
+		n := countEqual(peers, (*peerChunk).group)
+		c.compareGroup(chunks, peers[:n])
+		peers = peers[n:]
 	}
 }
 
-// Blocks implements logql.BlockIndex.
-func (x *replicatedIndex) Blocks() []skipindex.Block { return x.blocks }
-
-// Size implements logql.BlockIndex.
-func (x *replicatedIndex) Size(block int) int {
-	at := x.places[block]
-	return x.replicas[at.replica].Size(at.block)
-}
-
-// Sum implements logql.BlockIndex.
-func (x *replicatedIndex) Sum(block int) (sum uint32, length int, ok bool) {
-	at := x.places[block]
-	return x.replicas[at.replica].Sum(at.block)
-}
-
-// Texts implements logql.BlockIndex.
-func (x *replicatedIndex) Texts() (n int) {
-	for _, r := range x.replicas {
-		n = max(n, r.Texts())
+// countEqual returns how many chunks, from the first one on, have the same key.
+func countEqual[K comparable](chunks []*peerChunk, key func(*peerChunk) K) int {
+	n := 1
+	for n < len(chunks) && key(chunks[n]) == key(chunks[0]) {
+		n++
 	}
 	return n
 }
 
-// Read implements logql.BlockIndex. If a member fails, its blocks are read from other replicas; blocks without another
-// replica are empty, and the answer has a warning.
-func (x *replicatedIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
-	out := chunk.Placeholder(len(blocks))
-	out.Sequence = chunk.LastSequence
-	for n, r := range x.replicas {
-		var at, numbers []int
-		for k, i := range blocks {
-			if x.places[i].replica == n {
-				at, numbers = append(at, k), append(numbers, x.places[i].block)
-			}
-		}
-		if len(numbers) == 0 {
-			continue
-		}
-		c, err := r.Read(ctx, numbers, opts)
-		switch {
-		case err == nil:
-			out.Sequence = min(out.Sequence, c.Sequence)
-			for k, i := range at {
-				out.Blocks[i] = c.Blocks[k]
-				if !x.blocks[blocks[i]].Unique && c.Blocks[k].Compressed() {
-					x.described.later(r.ID(numbers[k]), &c.Blocks[k])
-				}
-			}
-		case r.member == nil || ctx.Err() != nil:
-			return nil, err
-		default:
-			missing := false
-			for _, i := range at {
-				found, err := x.readElsewhere(ctx, blocks[i], opts, &out.Blocks[i])
-				if err != nil {
-					return nil, err
-				}
-				missing = missing || !found
-			}
-			if missing {
-				r.member.read.goWithout(r.member.member, err)
-			}
+// compareGroup finds the wanted slices of the peers' chunks of one group. all has the chunks of their stream.
+func (c *comparison) compareGroup(all []logql.LazyChunk, peers []*peerChunk) {
+	first, last := int64(math.MaxInt64), int64(math.MinInt64)
+	copies := make(digest.Copy, len(peers))
+	for i, p := range peers {
+		copies[i] = p.remote.Slices(math.MinInt64, math.MaxInt64)
+		if s := copies[i]; len(s) > 0 {
+			first, last = min(first, s[0].First), max(last, s[len(s)-1].Last)
 		}
 	}
-	return out, ctx.Err()
+	g := &differingGroup{own: ownCopyOf(all, peers[0].group(), first, last)}
+
+	earlier := append(make([]digest.Copy, 0, 4), g.own.slices)
+	for rest := peers; len(rest) > 0; {
+		n := countEqual(rest, (*peerChunk).memberID)
+		wanted := copies[:n]
+		for _, other := range earlier {
+			wanted = wanted.Without(other)
+		}
+		for i, p := range rest[:n] {
+			equalSlices.Taken(len(copies[i]) - len(wanted[i]))
+			p.wanted, p.replicas = wanted[i], peers
+			if _, bytes := p.wanted.Total(); bytes <= maxDiffering && remotequery.OffersSlices(p.remote) {
+				c.lookUp(g, p)
+			}
+			copies[i] = certainSlices(p.remote, first, last)
+		}
+		earlier = append(earlier, copies[:n])
+		rest, copies = rest[n:], copies[n:]
+	}
+	if g.missingBytes > 0 {
+		c.pending = append(c.pending, g)
+		c.pendingBytes += g.missingBytes
+	}
 }

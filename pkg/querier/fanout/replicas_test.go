@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
+	"logstore/pkg/format/digest"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -63,6 +64,19 @@ func (p *memoryChunk) Blocks() []skipindex.Block                                
 func (p *memoryChunk) Size(i int) int                                           { return p.chunk.Blocks[i].Size }
 func (p *memoryChunk) ID(i int) chunk.BlockID                                   { return p.chunk.Blocks[i].ID() }
 func (p *memoryChunk) Texts() int                                               { return p.chunk.Texts() }
+
+func (p *memoryChunk) Digest() logql.Digest {
+	sum, bytes := p.Slices(p.Bounds()).Total()
+	return logql.Digest{Group: 1, Sum: sum, Bytes: bytes}
+}
+
+func (p *memoryChunk) Slices(first, last int64) digest.Slices {
+	all, err := digest.Of(p.chunk)
+	if err != nil {
+		panic(err)
+	}
+	return all.Overlapping(first, last)
+}
 
 func (p *memoryChunk) Sum(i int) (sum uint32, length int, ok bool) {
 	b := &p.chunk.Blocks[i]
@@ -205,32 +219,30 @@ func TestReplicas(t *testing.T) {
 	}
 }
 
-// TestReplicasAreReadOnce checks that blocks that this process has are read locally, and that blocks without a skip
-// index get one for the next query.
+// TestReplicasAreReadOnce checks that entries that this process has are read locally, and that the sealed blocks of a
+// peer get a skip index for the next query.
 func TestReplicasAreReadOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lines := make([]int, 35)
 		for i := range lines {
 			lines[i] = i
 		}
-		own, other, more := chunkOf(t, lines, 10), chunkOf(t, lines, 10), chunkOf(t, append(lines, 40, 41, 42, 43, 44, 45), 10)
+		own, other, more := chunkOf(t, lines, 10), chunkOf(t, lines, 7), chunkOf(t, append(lines, 40, 41, 42, 43, 44, 45), 10)
 		m := membersOf([][]logql.LazyChunk{{own}, {other}, {more}}, func(b *chunk.Batch, _ int) skipindex.Block {
 			return logql.Describe(b, skipindex.Options{MaxBytes: 1 << 10})
 		})
 		for round := range 2 {
-			own.read.Store(0)
-			other.read.Store(0)
 			more.read.Store(0)
 			chunks := selectOf(t, m, &logql.FetchStats{})
-			require.Len(t, chunks, 1)
-			index, err := chunks[0].BlockIndex(t.Context(), nil, skipindex.Whole)
+			require.Len(t, chunks, 2)
+			require.Same(t, own, chunks[0])
+			index, err := chunks[1].BlockIndex(t.Context(), nil, skipindex.Whole)
 			require.NoError(t, err)
 			blocks := index.Blocks()
-			require.Len(t, blocks, 6, "three and an open one here, and what the third member has beyond them")
-			require.Equal(t, round == 1, blocks[4].Unique, "the sealed block of another member is described")
-			require.Equal(t, round == 1, blocks[0].Unique, "and so is one of this process that its ingester left to another")
+			require.Len(t, blocks, 2, "what the third member has beyond the entries here")
+			require.Equal(t, round == 1, blocks[0].Unique, "the sealed block of another member is described")
 			require.Len(t, linesOf(t, chunks), 41)
-			require.Equal(t, []int64{4, 0, 2}, []int64{own.read.Load(), other.read.Load(), more.read.Load()})
+			require.Equal(t, []int64{0, 2}, []int64{other.read.Load(), more.read.Load()})
 			synctest.Wait()
 		}
 	})
@@ -254,17 +266,6 @@ func TestMemberStopsMeanwhile(t *testing.T) {
 	require.NoError(t, err)
 	require.Nil(t, index)
 	require.Equal(t, []string{"line 1", "line 2", "line 3"}, linesOf(t, chunks))
-}
-
-// TestReplicasKeepTheOrderOfBlocks has a replica in this process that has begun late, and a chunk of late entries.
-func TestReplicasKeepTheOrderOfBlocks(t *testing.T) {
-	late, own, other := chunkOf(t, []int{1}, 3), chunkOf(t, []int{13, 14, 15}, 3), chunkOf(t, []int{10, 11, 12, 13, 14, 15}, 3)
-	chunks := selectOf(t, membersOf([][]logql.LazyChunk{{late, own}, {other}}, nil), &logql.FetchStats{})
-	require.Len(t, chunks, 2)
-	c, err := chunks[1].Open(t.Context())
-	require.NoError(t, err)
-	require.True(t, c.Ordered())
-	require.Equal(t, []int64{1, 1}, []int64{own.read.Load(), other.read.Load()}, "the common block is read here")
 }
 
 // TestChunksOfOneTimestampStayApart has a member that still holds a chunk which this process has flushed.

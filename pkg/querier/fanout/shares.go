@@ -7,12 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/prometheus/model/labels"
-
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
+	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/ring"
 )
@@ -20,14 +19,11 @@ import (
 const (
 	// worthSharing is the least size of the selected streams in the memory of other members. Less is copied.
 	worthSharing = 256 << 10
-	// enoughStreams is the least number of selected streams of this member that suggests others on its peers.
-	enoughStreams = 8
-	// ownersChecked bounds the streams that are looked up in the ring. To look up all costs more than to ask for sizes.
-	ownersChecked = 32
-	// Members that join within joinedTogether of the first one have missed few lines. A later member lacks lines of its
-	// streams for newcomerTime, the default of ingester.max_chunk_age.
-	joinedTogether = time.Minute
-	newcomerTime   = 2 * time.Hour
+	// A member may evaluate a stream if it lacks at most one part in leastHeld of the largest copy, and at most
+	// manyLacking bytes. It may always lack fewLacking bytes, since pushes arrive while the sizes are asked for.
+	leastHeld   = 8
+	fewLacking  = 1 << 10
+	manyLacking = 128 << 10
 	// sizesTimeout bounds the wait for the sizes of a member's streams.
 	sizesTimeout = 500 * time.Millisecond
 )
@@ -40,7 +36,7 @@ type sizedSource interface {
 // Shares divides all streams among this member and some runners, so that each gets streams that it holds. The result
 // has the shares by address, and that of this member under "". It is nil if a runner would copy little of the
 // selections without them. These must have one interval. With spread the shares have about equal sizes; otherwise they
-// are few.
+// are few. The caller must not change them.
 //
 // Each stream is in exactly one share, whatever the members answer, and a share is read from all members like any
 // other selection. So a wrong or missing size costs bytes, and never changes a result.
@@ -54,70 +50,45 @@ func (m *Members) Shares(
 	isRunner := func(member ring.Member) bool { return slices.Contains(runners, member.Addr) }
 	self := slices.IndexFunc(all, func(member ring.Member) bool { return member.Self })
 	runsHere := m.deps.Own != nil && self >= 0 && isRunner(all[self])
-	byRing := runsHere && !spread && m.deps.NonReplicas != nil
-	if byRing && m.deps.NonReplicas() == 0 {
-		return nil // This member would get all streams.
-	}
-	byRing = byRing && m.deps.NonReplicas() == 1 && !hasNewcomer(all)
 
 	// Each member turns to the one after it first, so that all get the same load.
 	peers, _ := narrow(ctx, slices.Concat(all[self+1:], all[:self+1]), selections[0].Interval)
 	peers = slices.DeleteFunc(peers, func(member ring.Member) bool { return member.Self || !isRunner(member) })
-	if byRing && len(peers) > 0 && m.deps.PeerState(ctx, peers[0].Addr) == rpc.Up {
-		if owned := m.ownedStreams(ctx, selections); owned != nil {
-			sharedByRing.Taken(1)
-			return divideInTwo(owned, peers[0].Addr)
-		}
+	selections = slices.Clone(selections)
+	for i := range selections {
+		span := &selections[i].Interval
+		*span = model.Covering(span.Start, max(span.Start, span.End-1), time.Hour)
+	}
+	id, _ := tenant.ID(ctx) // Without a tenant, the query fails.
+	key := sharesKey(id, selections, peers, spread)
+	if shares, ok := m.shares.get(key); ok {
+		reusedShares.Taken(1)
+		return shares
 	}
 
 	sizes := m.remoteSizes(ctx, peers, selections)
-	if runsHere && totalOf(sizes) < worthSharing {
-		return nil
+	allAnswered := len(sizes) == len(peers)
+	var shares map[string]*logql.Share
+	if !runsHere || totalOf(sizes) >= worthSharing {
+		sizes[""] = m.ownSizes(ctx, selections)
 	}
-	if sizes[""] = m.ownSizes(ctx, selections); totalOf(sizes) < worthSharing {
-		return nil
-	}
-	sharedQueries.Taken(1)
-	return divide(sizes, spread)
-}
-
-// hasNewcomer reports whether a member has joined so lately that others may hold earlier lines of its streams.
-func hasNewcomer(members []ring.Member) bool {
-	byAge := func(a, b ring.Member) int { return a.Registered.Compare(b.Registered) }
-	first, last := slices.MinFunc(members, byAge).Registered, slices.MaxFunc(members, byAge).Registered
-	return last.Sub(first) > joinedTogether && time.Since(last) < newcomerTime
-}
-
-// ownedStreams returns the sorted hashes of the selected streams that this member holds. If each stream is on all
-// members but one, any peer holds the other streams, and nobody need be asked for sizes. The result is nil if the
-// streams are too few or too small to suggest that the others are worth a share. It is also nil if this member has
-// stood in for a peer, and so holds only some lines of further streams.
-func (m *Members) ownedStreams(ctx context.Context, selections []logql.Selection) (hashes []uint32) {
-	id, _ := tenant.ID(ctx) // Without a tenant, Select fails.
-	var total int64
-	for _, sel := range selections {
-		streams, _ := m.deps.Own.Select(ctx, sel) // The query reports the error.
-		hashes = slices.Grow(hashes, len(streams))
-		stride := 1 + len(streams)/ownersChecked
-		for i := range streams {
-			hash := labels.StableHash(streams[i].Labels)
-			if i%stride == 0 && !m.deps.Owns(id, hash) {
-				return nil
-			}
-			hashes = append(hashes, logql.ShareHash(hash))
-			total += remotequery.SizeOf(&streams[i])
+	if totalOf(sizes) >= worthSharing {
+		sharedQueries.Taken(1)
+		order := []string{""}
+		for i := range peers {
+			order = append(order, peers[i].Addr)
 		}
+		shares = divide(order, sizes, spread)
 	}
-	slices.Sort(hashes)
-	if hashes = slices.Compact(hashes); len(hashes) < enoughStreams || total < worthSharing {
-		return nil
+	// Small selections may soon be worth sharing, unless this member gets all their new lines.
+	getsAll := runsHere && !spread && m.deps.NonReplicas != nil && m.deps.NonReplicas() == 0
+	if getsAll && len(shares) == 1 {
+		shares = nil
 	}
-	return hashes
-}
-
-// divideInTwo gives this member the streams with some hashes, and a peer all others.
-func divideInTwo(owned []uint32, peer string) map[string]*logql.Share {
-	return map[string]*logql.Share{"": {Hashes: owned}, peer: {Hashes: owned, Rest: true}}
+	if getsAll || (shares != nil && allAnswered) {
+		m.shares.put(key, shares)
+	}
+	return shares
 }
 
 // ownSizes returns the sizes of the selected streams in the memory of this member.
@@ -179,11 +150,10 @@ func joinSizes(sizes, more remotequery.StreamSizes) remotequery.StreamSizes {
 	return sizes
 }
 
-// divide gives each stream to a member that holds at least half as much of it as any other. With spread that is the
-// member with the least work so far, and otherwise the first one. This member is the first of all, and also gets the
+// divide gives each stream to a member that holds nearly as much of it as any other. With spread that is the member
+// with the least work so far, and otherwise the first one. This member must be the first of all, and also gets the
 // streams that nobody has named.
-func divide(sizes map[string]remotequery.StreamSizes, spread bool) map[string]*logql.Share {
-	members := slices.Sorted(maps.Keys(sizes))
+func divide(members []string, sizes map[string]remotequery.StreamSizes, spread bool) map[string]*logql.Share {
 	var hashes []uint32
 	for _, held := range sizes {
 		hashes = slices.AppendSeq(slices.Grow(hashes, len(held)), maps.Keys(held))
@@ -198,9 +168,10 @@ func divide(sizes map[string]remotequery.StreamSizes, spread bool) map[string]*l
 			held[k] = sizes[m][hash]
 		}
 		most, chosen := slices.Max(held), -1
+		enough := max(min(most, 1), most-min(fewLacking+most/leastHeld, manyLacking))
 		for k := range members {
 			isBetter := chosen < 0 || (spread && work[k] < work[chosen])
-			if 2*held[k] >= most && isBetter {
+			if held[k] >= enough && isBetter {
 				chosen = k
 			}
 		}

@@ -13,17 +13,19 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
+	"logstore/pkg/format/digest"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -39,17 +41,41 @@ import (
 type heldStreams struct {
 	logql.Queryable
 	streams map[labels.Labels]*chunk.Chunk
-	digests map[labels.Labels]uint64
+	slices  map[labels.Labels]digest.Slices
+	// beforeRead is called before a chunk is read by its block index. It may be nil.
+	beforeRead func()
 }
 
 // sizedMemoryChunk is a memoryChunk that knows its size, as the chunks of an ingester do.
 type sizedMemoryChunk struct {
 	logql.ReplicaChunk
 	size   int
-	digest uint64
+	digest logql.Digest
+	stream labels.Labels
+	memory *heldStreams
 }
 
-func (c sizedMemoryChunk) Digest() uint64 { return c.digest }
+func (c sizedMemoryChunk) Digest() logql.Digest { return c.digest }
+
+func (c sizedMemoryChunk) Slices(first, last int64) digest.Slices {
+	return c.memory.slices[c.stream].Overlapping(first, last)
+}
+
+// BlockIndex has the columns of the entries that the memory holds by now.
+func (c sizedMemoryChunk) BlockIndex(context.Context, *mapped.Pins, skipindex.Parts) (logql.BlockIndex, error) {
+	if c.memory.beforeRead != nil {
+		c.memory.beforeRead()
+	}
+	index, batch := &memoryChunk{chunk: c.memory.streams[c.stream]}, chunk.GetBatch()
+	defer chunk.PutBatch(batch)
+	for i := range index.chunk.Blocks {
+		if err := cmp.Or(batch.Decompress(&index.chunk.Blocks[i]), batch.Decode()); err != nil {
+			return nil, err
+		}
+		index.blocks = append(index.blocks, logql.DescribeColumns(batch, 16<<10))
+	}
+	return index, nil
+}
 
 func (c sizedMemoryChunk) Size() int { return c.size }
 
@@ -63,7 +89,9 @@ func (h *heldStreams) Select(_ context.Context, sel logql.Selection) (found []lo
 			b := &c.Blocks[i]
 			p.blocks = append(p.blocks, skipindex.Block{MinTime: b.MinTime, MaxTime: b.MaxTime, Entries: b.Entries})
 		}
-		held := sizedMemoryChunk{p, c.Bytes(), h.digests[stream]}
+		sum, bytes := h.slices[stream].Overlapping(sel.Interval.Start, sel.Interval.End-1).Total()
+		d := logql.Digest{Group: labels.StableHash(stream), Sum: sum, Bytes: bytes, Covered: true}
+		held := sizedMemoryChunk{p, c.Bytes(), d, stream, h}
 		found = append(found, logql.Stream{Labels: stream, Chunks: []logql.LazyChunk{held}})
 	}
 	return found, nil
@@ -72,9 +100,12 @@ func (h *heldStreams) Select(_ context.Context, sel logql.Selection) (found []lo
 // hold returns a memory with entries, in blocks of cut entries.
 func hold(t *testing.T, entries []refeval.Entry, cut int) *heldStreams {
 	builders := map[labels.Labels]*chunk.Builder{}
-	digests := map[labels.Labels]uint64{}
+	sliced := map[labels.Labels]digest.Slices{}
 	for _, e := range entries {
-		digests[e.Stream] += xxhash.Sum64String(fmt.Sprint(e))
+		var err error
+		batch := chunk.AppendEntryWithMetadata(nil, e.Timestamp, []byte(e.Line), e.Metadata)
+		sliced[e.Stream], err = sliced[e.Stream].WithBatch(batch, true, new([]model.Pair))
+		require.NoError(t, err)
 		b := builders[e.Stream]
 		if b == nil {
 			b = chunk.NewBuilder(chunk.Version4)
@@ -88,7 +119,7 @@ func hold(t *testing.T, entries []refeval.Entry, cut int) *heldStreams {
 			b.Replace(index, sealed)
 		}
 	}
-	h := &heldStreams{streams: map[labels.Labels]*chunk.Chunk{}, digests: digests}
+	h := &heldStreams{streams: map[labels.Labels]*chunk.Chunk{}, slices: sliced}
 	for stream, b := range builders {
 		h.streams[stream] = b.Chunk()
 	}
@@ -103,6 +134,8 @@ type calledMembers struct {
 	reader *Members
 	// sent counts the bytes of all responses.
 	sent atomic.Int64
+	// metrics has the calls of all members.
+	metrics *prometheus.Registry
 }
 
 type countingListener struct {
@@ -133,7 +166,7 @@ func (r patientRemote) StreamSizes(ctx context.Context, sel logql.Selection) (re
 }
 
 func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
-	c, logger := &calledMembers{}, slog.New(slog.DiscardHandler)
+	c, logger := &calledMembers{metrics: prometheus.NewRegistry()}, slog.New(slog.DiscardHandler)
 	cfg := rpc.DefaultConfig
 	cfg.Server.Grace = time.Millisecond
 	var running sync.WaitGroup
@@ -151,7 +184,7 @@ func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
 		remotequery.Serve(s, remotequery.Source{Logs: memory})
 		running.Go(func() { _ = s.Serve(t.Context(), countingListener{listeners[c.addrs[i]], &c.sent}) })
 	}
-	pool, err := rpc.NewPool(cfg, "", nil, prometheus.NewRegistry(), logger)
+	pool, err := rpc.NewPool(cfg, "", nil, c.metrics, logger)
 	require.NoError(t, err)
 	running.Go(func() { _ = pool.Run(t.Context(), func() []string { return c.addrs }) })
 	for self := range len(memories) + 1 {
@@ -214,73 +247,6 @@ func evaluate(t *testing.T, src logql.Queryable, p difftest.Params) (engine.Valu
 	return res.Value, err
 }
 
-// drawReplicas gives the entries of each stream to two of three members. The replicas are equal, or one is behind, or
-// each lacks entries that the other has.
-func drawReplicas(r refeval.Random, entries []refeval.Entry) (held [3][]refeval.Entry) {
-	type fate struct{ first, kind int }
-	fates, behind := map[labels.Labels]fate{}, len(entries)-r.IntN(40)
-	for i, e := range entries {
-		f, known := fates[e.Stream]
-		if !known {
-			f = fate{first: r.IntN(3), kind: r.IntN(3)}
-			fates[e.Stream] = f
-		}
-		lacking := -1
-		switch {
-		case f.kind == 1 && i >= behind:
-			lacking = f.first % 2
-		case f.kind == 2:
-			lacking = r.IntN(8)
-		}
-		for replica := range 2 {
-			if member := (f.first + replica) % 3; replica != lacking {
-				held[member] = append(held[member], e)
-			}
-		}
-	}
-	return held
-}
-
-// TestDivergedReplicasAgainstPlain compares queries of members that send matches, with and without shares, to the
-// reference evaluator.
-func TestDivergedReplicasAgainstPlain(t *testing.T) {
-	for seed := range difftest.Seeds(t, "PLAIN_SEED", 20) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			const span, begin = time.Hour, int64(1_700_000_000e9)
-			r := refeval.NewRandom(seed).WithSearches()
-			entries, cut := r.MoveLabels(r.Entries(200+r.IntN(400), begin, span)), 5+r.IntN(100)
-			var memories []*heldStreams
-			for _, held := range drawReplicas(r, entries) {
-				memories = append(memories, hold(t, held, cut))
-			}
-			c, sizes := startMembers(t, memories), map[string]remotequery.StreamSizes{}
-			for i, addr := range []string{"", c.addrs[1], c.addrs[2]} {
-				sizes[addr], _ = remotequery.SizesOf(t.Context(), memories[i], logql.Selection{})
-			}
-			owned := slices.Sorted(maps.Keys(sizes[""]))
-			ofReader := map[string]remotequery.StreamSizes{
-				"":         nil,
-				c.addrs[0]: sizes[""],
-				c.addrs[1]: sizes[c.addrs[1]],
-			}
-			sources := []logql.Queryable{
-				c.members[0],
-				inShares{cluster: c, shares: divide(sizes, seed%2 == 0)},
-				inShares{cluster: c, shares: divideInTwo(owned, c.addrs[1])},
-				inShares{cluster: c, shares: divide(ofReader, true), asked: c.reader},
-			}
-			for i := range 40 {
-				p, err := difftest.RandomParams(r, begin, span)
-				require.NoError(t, err, p.Text)
-				diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
-					return evaluate(t, sources[i%len(sources)], p)
-				})
-				require.Empty(t, diff, "PLAIN_SEED=%d: %s", seed, p.Text)
-			}
-		})
-	}
-}
-
 // TestEqualReplicasSendNothing has two members with the same streams, of which one differs in its last entry.
 func TestEqualReplicasSendNothing(t *testing.T) {
 	var held [2][]refeval.Entry
@@ -335,13 +301,10 @@ func TestMembersSendAnswers(t *testing.T) {
 	ofReader := c.reader.Shares(ctx, all, c.addrs, false)
 	require.Len(t, ofReader, 3)
 
-	// With the ring, the sizes are asked for only if it may be wrong about what the members hold.
-	deps := &c.members[0].deps
-	deps.NonReplicas, deps.Owns = func() int { return 1 }, func(string, uint64) bool { return true }
-	byRing := c.members[0].Shares(ctx, all, c.addrs, false)
-	require.True(t, byRing[c.addrs[1]].Rest)
-	deps.Owns = func(_ string, stream uint64) bool { return stream%2 == 0 }
-	require.Equal(t, shares, c.members[0].Shares(ctx, all, c.addrs, false), "this member has stood in for another")
+	sent := c.sent.Load()
+	all[0].Interval.Start += int64(time.Minute)
+	require.Equal(t, shares, c.members[0].Shares(ctx, all, c.addrs, false))
+	require.Less(t, c.sent.Load()-sent, int64(4*streams), "the next refresh asks for no sizes")
 
 	for _, test := range []struct {
 		stages string
@@ -352,7 +315,6 @@ func TestMembersSendAnswers(t *testing.T) {
 		{`| logfmt | bad="true"`, c.members[0], streams * errorsEach},
 		{``, inShares{cluster: c, shares: shares}, streams * lines},
 		{`|= "bad"`, inShares{cluster: c, shares: shares}, streams * lines},
-		{``, inShares{cluster: c, shares: byRing}, streams * lines},
 		{``, inShares{cluster: c, shares: ofReader, asked: c.reader}, streams * lines},
 	} {
 		expr, err := syntax.Parse(`sum(count_over_time({app="shop"} ` + test.stages + ` [1h]))`)
@@ -365,14 +327,23 @@ func TestMembersSendAnswers(t *testing.T) {
 	}
 }
 
-func TestNewcomers(t *testing.T) {
-	joined := func(ago ...time.Duration) (members []ring.Member) {
-		for _, d := range ago {
-			members = append(members, ring.Member{Registered: time.Now().Add(-d)})
-		}
-		return members
-	}
-	require.False(t, hasNewcomer(joined(time.Second, 20*time.Second)))
-	require.True(t, hasNewcomer(joined(24*time.Hour, time.Hour, 24*time.Hour)))
-	require.False(t, hasNewcomer(joined(24*time.Hour, 3*time.Hour)))
+func TestAStreamGoesToAMemberThatLacksLittleOfIt(t *testing.T) {
+	const behind, restarted, absent, busy = 1, 2, 3, 4
+	shares := divide([]string{"", "peer"}, map[string]remotequery.StreamSizes{
+		"":     {behind: 95 << 10, restarted: 60 << 10, busy: 9 << 20},
+		"peer": {behind: 100 << 10, restarted: 100 << 10, absent: 100, busy: 10 << 20},
+	}, false)
+	require.Equal(t, []uint32{restarted, absent, busy}, shares["peer"].Hashes)
+}
+
+func TestRecentSharesExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recent := newRecentShares()
+		recent.put(1, nil)
+		_, ok := recent.get(1)
+		require.True(t, ok)
+		time.Sleep(sharesLifetime)
+		_, ok = recent.get(1)
+		require.False(t, ok)
+	})
 }

@@ -3,9 +3,12 @@ package fanout
 import "logstore/internal/shortcut"
 
 var (
-	equalReplicas      = shortcut.New("members: equal blocks read once")
+	equalSlices        = shortcut.New("members: equal slices read once")
+	fetchedSlices      = shortcut.New("members: only differing slices fetched")
+	cachedDifferences  = shortcut.New("members: cached difference of a slice")
+	reducedCovers      = shortcut.New("members: stored chunk replaced by its difference")
 	cachedDescriptions = shortcut.New("members: cached description of a block")
 	sharedQueries      = shortcut.New("members: query evaluated in shares")
-	sharedByRing       = shortcut.New("members: shares taken from the ring")
+	reusedShares       = shortcut.New("members: shares of a recent query")
 	skippedMembers     = shortcut.New("members: skipped after a survey")
 )

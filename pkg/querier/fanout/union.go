@@ -27,7 +27,13 @@ func (u union) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream,
 		}
 		lists = append(lists, streams)
 	}
-	return joinStreams(lists), nil
+	streams := joinStreams(lists)
+	for i := range streams {
+		if s := &streams[i]; s.Reduce != nil && len(s.Chunks) > 1 {
+			s.Chunks, s.Reduce = s.Reduce(s.Chunks), nil
+		}
+	}
+	return streams, nil
 }
 
 // joinStreams joins the streams of equal labels, those of earlier lists first. The first list that is not empty is
@@ -59,25 +65,47 @@ func joinStreams(lists [][]logql.Stream) []logql.Stream {
 	return all
 }
 
+// fewChunks is the number of chunks up to which comparing each pair costs less than formatting their keys for a map.
+const fewChunks = 8
+
 func joinChunks(have, more []logql.LazyChunk) []logql.LazyChunk {
-	keys := make(map[string]logql.LazyChunk, len(have))
-	for _, p := range have {
-		if k := p.Key(); k != "" {
-			keys[k] = p
+	earlier := have
+	var keys map[string]logql.LazyChunk
+	if len(have) > fewChunks {
+		keys = make(map[string]logql.LazyChunk, len(have))
+		for _, p := range have {
+			keys[p.Key()] = p
 		}
+		delete(keys, "")
 	}
 	for _, p := range more {
-		if k := p.Key(); k != "" {
-			if same, ok := keys[k]; ok {
-				if several, ok := same.(interface{ AddOther(logql.LazyChunk) }); ok {
-					several.AddOther(p)
-				}
-				continue
-			}
+		var same logql.LazyChunk
+		if keys != nil {
+			same = keys[p.Key()]
+		} else if i := slices.IndexFunc(earlier, func(c logql.LazyChunk) bool { return sameKey(c, p) }); i >= 0 {
+			same = earlier[i]
 		}
-		have = append(have, p)
+		if same == nil {
+			have = append(have, p)
+		} else if several, ok := same.(interface{ AddOther(logql.LazyChunk) }); ok {
+			several.AddOther(p)
+		}
 	}
 	return have
+}
+
+// sameKey reports whether two chunks have the same key. It formats the key of a stored chunk only if it must.
+func sameKey(a, b logql.LazyChunk) bool {
+	refA, storedA := a.Ref()
+	refB, storedB := b.Ref()
+	if storedA && storedB {
+		return refA == refB
+	}
+	if storedA {
+		a, b = b, a
+	}
+	key := a.Key()
+	return key != "" && key == b.Key()
 }
 
 // LabelNames returns the names of all sources.
