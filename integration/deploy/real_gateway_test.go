@@ -181,6 +181,7 @@ func TestRealChartGatewayWithReaders(t *testing.T) {
 	for _, path := range []string{queryPath, "/loki/api/v1/label/push/values", "/loki/api/v1/index/volume", "/mcp"} {
 		g.reaches(path, reader)
 	}
+	g.reaches("/logstore/api/v1/export", reader)
 	for _, path := range []string{pushPath, "/otlp/v1/logs", "/loki/api/v1/rules/ns", "/loki/api/v1/delete", "/ring"} {
 		g.reaches(path, member)
 	}
