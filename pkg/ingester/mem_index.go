@@ -188,6 +188,13 @@ func (x *memIndex) addTextsOfEntries(texts *textSet, block int) error {
 // Resident implements logql.ResidentIndex.
 func (x *memIndex) Resident(block int) bool { return block >= len(x.fragments) }
 
+// Release implements logql.ResidentIndex. Only the blocks of batches are copies.
+func (x *memIndex) Release(block int, read *chunk.Block) {
+	if x.builtBlock(block) == nil {
+		read.Recycle()
+	}
+}
+
 // Read implements logql.BlockIndex.
 func (x *memIndex) Read(_ context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
 	out := x.p.withBlocks(chunk.Placeholder(len(blocks)).Blocks)

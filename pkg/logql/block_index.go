@@ -30,6 +30,8 @@ type BlockIndex interface {
 type ResidentIndex interface {
 	// Resident reports whether Read gets a block without waiting for a disk, the network or a slot of the CPU pool.
 	Resident(block int) bool
+	// Release takes back a block that Read has returned. The caller must not use the block or its lines any more.
+	Release(block int, read *chunk.Block)
 }
 
 // ReadOptions say what a caller of BlockIndex.Read needs. The zero value reads all entries of the blocks.

@@ -10,6 +10,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/internal/growstack"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
@@ -83,7 +84,7 @@ func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 			for i := range t.blocks {
 				entries += t.blocks[i].Entries()
 			}
-			if err := w.do(ctx, t); err != nil {
+			if err := w.readAndDo(ctx, t); err != nil {
 				return err
 			}
 			if err := w.flush(); err != nil {
@@ -136,12 +137,25 @@ func (w *worker) shrink() {
 	}
 }
 
-// do executes the steps of a task.
-func (w *worker) do(ctx context.Context, t task) (err error) {
-	// The feed has left unread only blocks that are in memory.
-	if t.blocks, err = w.planner.Read(ctx, t.stream.labels, t.blocks); err != nil {
+// readAndDo is do for a task that may have unread blocks, which are in memory (workersCanRead).
+func (w *worker) readAndDo(ctx context.Context, t task) (err error) {
+	// A block that the feed has read may be in other tasks, too.
+	exclusive := len(t.blocks) == 1 && t.blocks[0].Unread()
+	if t.blocks, err = w.planner.Read(ctx, t.stream.labels, t.blocks); err != nil || len(t.blocks) == 0 {
 		return err
 	}
+	if err := w.do(ctx, t); err != nil {
+		return err
+	}
+	s := &t.blocks[0]
+	if index, ok := s.Index.(logql.ResidentIndex); ok && exclusive {
+		index.Release(s.Number, s.Block)
+	}
+	return nil
+}
+
+// do executes the steps of a task.
+func (w *worker) do(ctx context.Context, t task) error {
 	if w.bound == nil || w.bound.stream != t.stream {
 		w.bound = &binding{stream: t.stream}
 	}
@@ -152,6 +166,7 @@ func (w *worker) do(ctx context.Context, t task) (err error) {
 		}
 		t.blocks = steps[:n]
 
+		var err error
 		if n > 1 {
 			err = w.merge(w.bound, t)
 		} else {
