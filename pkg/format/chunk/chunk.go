@@ -109,6 +109,8 @@ type Block struct {
 	ascending bool
 	// shared is set if a reader may hold the buffer of a raw block, which must not be reused then.
 	shared bool
+	// original is set in a copy (copy.go).
+	original originalBlock
 }
 
 // Compressed reports whether the block is sealed.
