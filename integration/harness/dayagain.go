@@ -100,7 +100,9 @@ func (d *daily) read(periods schema.Periods, day time.Time) {
 	require.NoError(d.t, d.bucket.List(ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
 		name, ok := skipstore.ParseBundleKey(o.Key)
 		require.True(d.t, ok, o.Key)
-		listed = append(listed, skipstore.ListedBundle{BundleName: name, Size: o.Size})
+		if !name.HasCopies() {
+			listed = append(listed, skipstore.ListedBundle{BundleName: name, Size: o.Size})
+		}
 		return nil
 	}))
 	skipIndexes := map[model.ChunkRef][]byte{}

@@ -129,6 +129,7 @@ func (d *drawer) columnsOnDemand() {
 	d.askEach(d.one(), tenants[0], dashboard)
 	d.askOtherRoutes()
 	d.divergedTwins()
+	d.cronJobs()
 }
 
 // largeBlocks has enough bytes that members share queries, and for vocabularies and an ID table. In a directory a

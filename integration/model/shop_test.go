@@ -68,6 +68,8 @@ func (o *oracle) entrySource(r *rand.Rand, b *Batch) func() refeval.Entry {
 		return func() refeval.Entry { return fleetEntry(r) }
 	case contentMoved:
 		return func() refeval.Entry { return movedEntry(r) }
+	case contentJobs:
+		return func() refeval.Entry { return jobEntry(r) }
 	case contentIDs:
 		return func() refeval.Entry { return entryOfIDs(r) }
 	}

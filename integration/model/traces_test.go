@@ -17,7 +17,7 @@ import (
 	"logstore/pkg/store/skipstore"
 )
 
-// findDeletedSkipIndex decodes all skip indexes in all bundles and shared objects, whether their chunks exist or not.
+// findDeletedSkipIndex decodes all skip indexes and copies in the bucket, whether their chunks exist or not.
 func (w *world) findDeletedSkipIndex(b *fsck.Bucket) (message string) {
 	for _, store := range b.Chunks {
 		message = cmp.Or(message, w.findDeletedSkipIndexIn(store.Bucket))
@@ -40,6 +40,12 @@ func (w *world) findDeletedSkipIndexIn(in objstore.Bucket) string {
 	w.must(err)
 
 	for i := range bundles {
+		if bundles[i].HasCopies() {
+			if message := w.findDeletedCopy(in, &bundles[i]); message != "" {
+				return message
+			}
+			continue
+		}
 		data, directory, err := bundles[i].Read(ctx, in)
 		if directory == nil {
 			return fmt.Sprintf("bundle %s cannot be read: %v", bundles[i].ID(), err)

@@ -49,7 +49,13 @@ func (p *chunkRef) CanSkip(predicates []skipindex.Predicate, first, last int64) 
 	if blocks, ok = p.store.skipIndexes.CanSkip(&p.name.ChunkRef, predicates, first, last); ok {
 		return blocks, true
 	}
-	return p.store.skipIndexes.Sifted(p.name.ChunkRef, predicates, p.queryBatch)
+	if blocks, ok = p.store.skipIndexes.Sifted(p.name.ChunkRef, predicates, p.queryBatch); ok {
+		return blocks, true
+	}
+	if p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, predicates, p.queryBatch) {
+		return 1, true
+	}
+	return 0, false
 }
 
 // LacksIDs implements logql.LazyChunk.
@@ -123,6 +129,11 @@ const (
 // Read implements logql.BlockIndex. A few blocks are read by range requests. If it is more than half of the chunk, or
 // if the skip index turns out to be wrong, the whole chunk is read.
 func (o *blockReads) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
+	if len(blocks) == 1 && o.object.Tiny() {
+		if c := o.readCopy(ctx, opts.Test); c != nil {
+			return c, nil
+		}
+	}
 	if o.few(blocks) {
 		c, err := o.readRanges(ctx, blocks, opts.Sequence)
 		if err == nil || ctx.Err() != nil {

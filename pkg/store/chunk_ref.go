@@ -70,6 +70,9 @@ func (p *chunkRef) Count() (entries int, ok bool) {
 // Open implements logql.LazyChunk. A chunk that does not have the checksum of its key, or is another one than its key
 // says, is an error that names the key, unless WithoutLost is set: then the chunk has the blocks that can be read.
 func (p *chunkRef) Open(ctx context.Context) (*chunk.Chunk, error) {
+	if c := p.openCopy(ctx, func() bool { return p.name.Sized || p.isTiny(ctx) }); c != nil {
+		return c, nil
+	}
 	c, err := p.openWhole(ctx)
 	if err == nil {
 		return c, nil

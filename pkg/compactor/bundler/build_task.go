@@ -74,6 +74,12 @@ func (s *Bundler) RunBuild(ctx context.Context, task *BuildTask) (BuildResult, e
 	return out.result, err
 }
 
+// isUnreadable reports whether the error of a chunk is permanent.
+func isUnreadable(err error) bool {
+	return errors.Is(err, objstore.ErrNotFound) || errors.Is(err, chunk.ErrCorrupt) ||
+		errors.Is(err, chunk.ErrForeign) || objstore.IsUnreadable(err)
+}
+
 // built collects the skip indexes of a task.
 type built struct {
 	write func(context.Context, map[model.ChunkRef][]byte) error
@@ -90,8 +96,7 @@ func (b *built) add(ctx context.Context, ref model.ChunkRef, encoded []byte, err
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case errors.Is(err, objstore.ErrNotFound), errors.Is(err, chunk.ErrCorrupt),
-		errors.Is(err, chunk.ErrForeign), objstore.IsUnreadable(err):
+	case isUnreadable(err):
 		b.result.Unreadable = append(b.result.Unreadable, ref)
 		return nil
 	case err != nil:

@@ -19,6 +19,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/skipstore"
 )
 
 // Bundler builds missing skip indexes of past days, and merges their bundles. Skip indexes are missing if Loki wrote
@@ -32,7 +33,11 @@ type Bundler struct {
 	// concurrently.
 	Build func(ctx context.Context, name schema.ChunkName) ([]byte, error)
 	Write func(ctx context.Context, encoded map[model.ChunkRef][]byte) error
-	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables.
+	// ReadTiny reads a tiny chunk, and Copies stores and merges their copies. With a Copies of nil, all are removed.
+	ReadTiny func(ctx context.Context, name schema.ChunkName) (*skipstore.TinyChunk, error)
+	Copies   *skipstore.Store
+	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables, and all
+	// bundles of copies, because nothing else would erase those of expired chunks.
 	PerPass int
 	// Memory bounds the bytes of bundles that all merges of this process hold together. It is at least MinMemory.
 	Memory int64
@@ -67,6 +72,8 @@ type Bundler struct {
 	unreadable sync.Map
 	// outcomes has the results of jobs, by table and tenant, for the tables without a note.
 	outcomes map[string]map[string]*outcome
+	// awaitsCopies has the tables that need nothing but copies, with the key of the note that they would get.
+	awaitsCopies map[string]string
 }
 
 const (
@@ -113,7 +120,7 @@ func (s *Bundler) Changed(day int64) {
 func (s *Bundler) Resign() {
 	s.backlog.Set()
 	s.left.keepOnly()
-	s.outcomes, s.idleUntil = nil, time.Time{}
+	s.outcomes, s.awaitsCopies, s.idleUntil = nil, nil, time.Time{}
 }
 
 // pastDays returns the days whose tables are processed.
@@ -174,12 +181,19 @@ func (s *Bundler) passOverPastDays(ctx context.Context) error {
 // and counts the chunks that need a skip index, so that the builds can take the most useful ones first.
 func (p *pass) tables(ctx context.Context) error {
 	names := make([]string, len(p.open))
-	outcomes := map[string]map[string]*outcome{}
+	outcomes, awaitsCopies := map[string]map[string]*outcome{}, map[string]string{}
 	for i, t := range p.open {
 		names[i], outcomes[t.Name] = t.Name, p.outcomes[t.Name]
 	}
 	p.backlog.Set(names...)
 	p.left.keepOnly(names...)
+	for _, t := range p.open {
+		if note := t.noteKey(t.hash); p.awaitsCopies[t.Name] == note && p.lacksCopies(t) {
+			awaitsCopies[t.Name] = note
+			p.backlog.Done(t.Name)
+		}
+	}
+	p.awaitsCopies = awaitsCopies
 	if p.outcomes = outcomes; len(p.open) == 0 {
 		return nil
 	}
@@ -191,14 +205,14 @@ func (p *pass) tables(ctx context.Context) error {
 		if p.outOfTime() || ctx.Err() != nil {
 			break
 		}
-		if p.left.waits(t) {
+		if p.left.waits(t) || p.awaitsCopies[t.Name] != "" {
 			continue
 		}
 		if err := p.table(ctx, t); err != nil {
 			errs = append(errs, fmt.Errorf("cannot make the skip indexes of table %s: %w", t.Name, err))
 		}
 	}
-	errs = append(errs, p.buildAll(ctx))
+	errs = append(errs, p.buildAll(ctx), p.copyAll(ctx))
 	if limit := p.limitReached(); limit != "" && p.backlog.Len() > 0 {
 		left := p.Left()
 		p.Logger.Info("skip indexes of past days not finished, continuing in the next pass",

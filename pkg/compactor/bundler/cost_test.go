@@ -155,7 +155,8 @@ func (d *pastDay) writeIndex(tenant string) {
 	}
 	b := tsdb.NewBuilder(tsdb.VersionOf(d.period.Schema))
 	for _, ref := range d.refs[tenant] {
-		b.Add("", labels.FromStrings("app", "a"), 1, tsdb.Chunk{From: ref.From, Through: ref.Through, Checksum: 7})
+		c := tsdb.Chunk{From: ref.From, Through: ref.Through, Checksum: ref.Checksum}
+		b.Add("", labels.FromStrings("app", "a"), 1, c)
 	}
 	file, err := b.Bytes()
 	require.NoError(d.t, err)

@@ -29,6 +29,11 @@
 // of an earlier version, each from the newest day on. Bundles of an earlier version stay until their day is rebuilt.
 // The mutex of a task's results is held while it writes a bundle.
 //
+// # Copies
+//
+// A job also merges the bundles with the copies of tiny chunks, and removes their sources at once. After all builds,
+// the leader copies the tiny chunks that members have left out (copies.go).
+//
 // # Falling behind
 //
 // A pass starts no work after Bundler.PassTime, so that retention and delete requests do not wait for it. When work has

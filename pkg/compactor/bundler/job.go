@@ -26,9 +26,19 @@ type job struct {
 	common []model.ChunkRef
 	// changed is when the newest of these files was written.
 	changed time.Time
+	// bundles have skip indexes, and copies the entries of tiny chunks.
 	bundles []skipstore.ListedBundle
+	copies  []skipstore.ListedBundle
 	// unbuilt is set by run.
 	unbuilt counts
+}
+
+func (j *job) add(b *skipstore.ListedBundle) {
+	if b.HasCopies() && j.Copies != nil {
+		j.copies = append(j.copies, *b)
+	} else {
+		j.bundles = append(j.bundles, *b)
+	}
 }
 
 // outcome is the result of a job that has left nothing to build or to merge.
@@ -37,13 +47,18 @@ type outcome struct {
 	state uint64
 	// replaced has the time from which each other bundle may be removed, by its ID.
 	replaced map[string]time.Time
-	// purgeAt is when the skip indexes of removed chunks are due to go. It is zero if there are none.
+	// purgeAt is when the skip indexes or copies of removed chunks are due to go. It is zero if there are none.
 	purgeAt time.Time
+	// lacksCopies is set if tiny chunks wait to be copied.
+	lacksCopies bool
 	// noted is set if the note on the tenants has the state.
 	noted bool
 }
 
-func (o *outcome) finished() bool { return len(o.replaced) == 0 && o.purgeAt.IsZero() }
+// tidy reports whether nothing waits to be removed.
+func (o *outcome) tidy() bool { return len(o.replaced) == 0 && o.purgeAt.IsZero() }
+
+func (o *outcome) finished() bool { return o.tidy() && !o.lacksCopies }
 
 // holdsFor reports whether a job need not run, because its outcome would be the same. It forgets the replaced bundles
 // that are gone.
@@ -70,11 +85,14 @@ func (j *job) stateOf(bundles []skipstore.ListedBundle, replaced map[string]time
 			state += xxhash.Sum64String(id)
 		}
 	}
+	for i := range j.copies {
+		state += xxhash.Sum64String(j.copies[i].ID())
+	}
 	return state
 }
 
-// run counts the chunks that need a skip index, and merges bundles if there are none. The outcome is nil if work is
-// left.
+// run counts the chunks that need a skip index, and merges bundles of copies. If no chunk needs one, it also merges
+// bundles of skip indexes. The outcome is nil if work is left.
 func (j *job) run(ctx context.Context) (*outcome, error) {
 	plan, err := j.readPlan(ctx)
 	if err != nil {
@@ -83,8 +101,13 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 	for n := range needs {
 		j.unbuilt[n] = len(plan.unbuilt[n])
 	}
-	if j.unbuilt != (counts{}) {
-		return nil, nil
+	copied, err := j.readCopied(ctx, plan.refs)
+	if err != nil {
+		return nil, err
+	}
+	purgeCopiesAt, err := j.mergeCopies(ctx, copied)
+	if err != nil || j.unbuilt != (counts{}) || copied.damaged {
+		return nil, err
 	}
 	written, all, err := j.merge(ctx, plan.tasks)
 	if !all || err != nil {
@@ -103,7 +126,13 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 		}
 		delete(plan.replaced, written[i].ID())
 	}
-	return &outcome{state: j.stateOf(bundles, plan.replaced), replaced: plan.replaced, purgeAt: plan.purgeAt}, nil
+	missing, _ := j.findUncopied(copied, plan.surveyed)
+	return &outcome{
+		state:       j.stateOf(bundles, plan.replaced),
+		replaced:    plan.replaced,
+		purgeAt:     earlier(plan.purgeAt, purgeCopiesAt),
+		lacksCopies: len(missing) > 0,
+	}, nil
 }
 
 // readPlan reads the tenant's index and the directories of its bundles, and returns what there is to do.
@@ -112,11 +141,11 @@ func (j *job) readPlan(ctx context.Context) (*plan, error) {
 	if err := j.scan(ctx, j.t, j.files, func(ref model.ChunkRef) { refs = append(refs, ref) }); err != nil {
 		return nil, err
 	}
-	directories, err := skipstore.ReadDirectories(ctx, j.t.chunks, j.bundles)
+	surveyed, err := skipstore.Survey(ctx, j.t.chunks, j.bundles)
 	if err != nil {
 		return nil, err
 	}
-	plan := j.newPlan(sortRefs(refs), directories)
+	plan := j.newPlan(sortRefs(refs), surveyed)
 	return plan, j.findUnbuilt(ctx, plan)
 }
 

@@ -15,10 +15,16 @@ import (
 // notesPrefix is the prefix of notes on tables in the bucket of their index.
 const notesPrefix = "__logstore__/sidecars/tables/"
 
+// noteBody is the body of the note on a table. Earlier releases copy no tiny chunks, and write empty notes, which are
+// void. But they accept a note with a body, and so leave the table's copies alone while it does not change.
+const noteBody = "copies\n"
+
 // tenantsNote is the body of the note on the tenants of a table.
 type tenantsNote struct {
 	// Tenants has the state of each tenant that needs no work.
 	Tenants map[string]uint64 `json:"tenants"`
+	// Copies is set unless an earlier release wrote the note.
+	Copies bool `json:"copies"`
 }
 
 func (t *pastTable) notePrefix() string {
@@ -50,7 +56,7 @@ func (s *Bundler) readNotes(ctx context.Context, tables []*pastTable) error {
 			end := strings.LastIndexByte(o.Key, '-') + 1
 			bundles, err := strconv.ParseUint(o.Key[end:], 16, 64)
 			switch t := byKey[o.Key[:end]]; {
-			case err == nil && t != nil && !t.noted:
+			case err == nil && t != nil && !t.noted && o.Size > 0:
 				t.noted, t.notedBundles = true, bundles
 			case byKey[o.Key] == nil && !foreign.IsFile(o.Key):
 				stale = append(stale, o.Key)
@@ -75,7 +81,7 @@ func (t *pastTable) readTenants(ctx context.Context) (map[string]*outcome, error
 	}
 	var note tenantsNote
 	outcomes := map[string]*outcome{}
-	if json.Unmarshal(body, &note) == nil {
+	if json.Unmarshal(body, &note) == nil && note.Copies {
 		for tenant, state := range note.Tenants {
 			outcomes[tenant] = &outcome{state: state, noted: true}
 		}
@@ -86,7 +92,7 @@ func (t *pastTable) readTenants(ctx context.Context) (map[string]*outcome, error
 // noteTenants records the tenants that need no work, if there is a new one. With a single tenant, the note on the table
 // says the same.
 func (t *pastTable) noteTenants(ctx context.Context, outcomes map[string]*outcome) error {
-	note, changed := tenantsNote{Tenants: map[string]uint64{}}, false
+	note, changed := tenantsNote{Tenants: map[string]uint64{}, Copies: true}, false
 	for tenant, o := range outcomes {
 		if o.finished() {
 			note.Tenants[tenant], changed = o.state, changed || !o.noted

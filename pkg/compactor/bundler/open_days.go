@@ -17,8 +17,8 @@ import (
 
 // An open day is one that is not past yet. Each upload of each member adds a bundle to it, and each bundle costs a
 // query a request. So the bundles of open days are merged, too, by the same size tiers. The index is not consulted,
-// because it may still lack chunks: all rows are kept, nothing is built, and no note is written. Shared objects stay
-// as they are, since a bundle for each of their tenants would cost the writes that they save.
+// because it may still lack chunks: all rows are kept, no skip index is built, and no note is written. Tiny chunks are
+// copied. Shared objects stay as they are: a bundle for each of their tenants would cost the writes that they save.
 
 // fewBundles is the number of a tenant's bundles of an open day that are not worth a merge.
 const fewBundles = 4
@@ -40,6 +40,7 @@ func (s *Bundler) mergeOpenDays(ctx context.Context, now time.Time) error {
 	s.removeOpenAt = time.Time{}
 
 	p := &pass{Bundler: s, began: now, workers: newWorkers(s)}
+	p.room.Store(int64(s.PerPass))
 	jobs, err := p.openJobs(ctx)
 	next, errs := make([]time.Time, len(jobs)), make([]error, len(jobs))
 	var group errgroup.Group
@@ -81,8 +82,7 @@ func (p *pass) openJobs(ctx context.Context) (jobs []*job, err error) {
 				t := &pastTable{Table: fsck.Table{Name: name.Table}, chunks: bucket, store: period.ObjectStore}
 				byDay[day] = &job{pass: p, t: t, tenant: name.Tenant}
 			}
-			j := byDay[day]
-			j.bundles = append(j.bundles, skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime})
+			byDay[day].add(&skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime})
 			return nil
 		})
 		if err != nil {
@@ -104,17 +104,17 @@ func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
 		j.openChanged.Store(true)
 		return next, nil
 	}
-	directories, err := skipstore.ReadDirectories(ctx, j.t.chunks, j.bundles)
+	directories, err := skipstore.Survey(ctx, j.t.chunks, j.bundles)
 	if err != nil {
 		return next, err
 	}
 	// Bundles that are damaged or of another version are left to the end of the day.
 	var refs []model.ChunkRef
 	readable := 0
-	for i, directory := range directories {
-		if directory != nil {
-			refs = append(refs, directory.Refs()...)
-			j.bundles[readable], directories[readable] = j.bundles[i], directory
+	for i, surveyed := range directories {
+		if surveyed.Directory != nil {
+			refs = append(refs, surveyed.Directory.Refs()...)
+			j.bundles[readable], directories[readable] = j.bundles[i], surveyed
 			readable++
 		}
 	}
@@ -129,12 +129,30 @@ func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
 			next = later(next, due)
 		}
 	}
-	if err := remove(ctx, old); err != nil || len(j.bundles)-len(plan.replaced) <= fewBundles {
+	if err := remove(ctx, old); err != nil {
 		return next, err
 	}
-	written, _, err := j.merge(ctx, plan.tasks)
-	if len(written) > 0 {
-		next = j.Now().Add(skipstore.BundleGrace)
+	if len(j.bundles)-len(plan.replaced) > fewBundles {
+		written, _, err := j.merge(ctx, plan.tasks)
+		if len(written) > 0 {
+			next = j.Now().Add(skipstore.BundleGrace)
+		}
+		if err != nil {
+			return next, err
+		}
+		j.bundles = append(j.bundles, written...) // Trimmed skip indexes need a higher generation than these.
 	}
-	return next, err
+	return next, j.copyOpen(ctx, plan)
+}
+
+// copyOpen copies the tiny chunks of an open day, and merges its bundles of copies if they are many.
+func (j *job) copyOpen(ctx context.Context, plan *plan) error {
+	copied, err := j.readCopied(ctx, plan.refs)
+	if err == nil && len(j.copies) > fewBundles {
+		_, err = j.mergeCopies(ctx, copied)
+	}
+	if err == nil {
+		err = j.copyTiny(ctx, copied, plan.surveyed)
+	}
+	return err
 }

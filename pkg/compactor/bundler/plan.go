@@ -22,6 +22,9 @@ const (
 
 // plan is what a job has to do.
 type plan struct {
+	// refs are the tenant's chunks, sorted, and surveyed has the directories of the job's bundles.
+	refs     []model.ChunkRef
+	surveyed []skipstore.Surveyed
 	// missing are the chunks that no bundle of the current version has. unbuilt has the readable ones, by their need.
 	missing []model.ChunkRef
 	unbuilt [needs][]model.ChunkRef
@@ -52,8 +55,8 @@ func (c *candidate) isSmall() bool {
 }
 
 // newPlan returns the plan for the tenant's chunks, which are sorted. directories are those of j.bundles.
-func (j *job) newPlan(refs []model.ChunkRef, directories []*skipindex.Bundle) *plan {
-	p := &plan{replaced: map[string]time.Time{}}
+func (j *job) newPlan(refs []model.ChunkRef, directories []skipstore.Surveyed) *plan {
+	p := &plan{refs: refs, surveyed: directories, replaced: map[string]time.Time{}}
 	var candidates, rewritten, small []*candidate
 	candidates, p.missing = assignOwners(refs, j.bundles, directories)
 	generation := 0
@@ -90,12 +93,12 @@ func (j *job) newPlan(refs []model.ChunkRef, directories []*skipindex.Bundle) *p
 // assignOwners gives each chunk to the bundle of the highest generation that has it, and of those to the largest. It
 // also returns the chunks that no bundle has.
 func assignOwners(
-	refs []model.ChunkRef, bundles []skipstore.ListedBundle, directories []*skipindex.Bundle,
+	refs []model.ChunkRef, bundles []skipstore.ListedBundle, directories []skipstore.Surveyed,
 ) (candidates []*candidate, missing []model.ChunkRef) {
 	directoryOf := make(map[*candidate]*skipindex.Bundle, len(bundles))
 	for i := range bundles {
 		c := &candidate{Source: Source{ListedBundle: bundles[i]}, generation: bundles[i].Generation()}
-		candidates, directoryOf[c] = append(candidates, c), directories[i]
+		candidates, directoryOf[c] = append(candidates, c), directories[i].Directory
 	}
 	slices.SortFunc(candidates, func(x, y *candidate) int {
 		return cmp.Or(y.generation-x.generation, cmp.Compare(y.Size, x.Size), strings.Compare(x.State, y.State))

@@ -69,8 +69,10 @@ func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
 	p.left.set(t, unbuilt)
 	finished := p.release(t, jobs, outcomes)
 	err = errors.Join(append(errs, t.noteTenants(ctx, outcomes))...)
-	if err == nil && finished {
-		if err = t.index.Put(ctx, t.noteKey(t.hash), nil); err != nil {
+	if err == nil && finished && p.lacksCopies(t) {
+		p.awaitsCopies[t.Name] = t.noteKey(t.hash)
+	} else if err == nil && finished {
+		if err = t.index.Put(ctx, t.noteKey(t.hash), []byte(noteBody)); err != nil {
 			err = fmt.Errorf("cannot note that it has all skip indexes: %w", err)
 		}
 	}
@@ -81,7 +83,7 @@ func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
 }
 
 // release gives up the table's claim on each object whose bundles were all replaced long enough ago. It reports whether
-// the table needs no further work.
+// the table needs no further work, apart from copies.
 func (p *pass) release(t *pastTable, jobs []*job, outcomes map[string]*outcome) (finished bool) {
 	finished = len(outcomes) == len(jobs)
 	needed := map[string]bool{}
@@ -90,8 +92,11 @@ func (p *pass) release(t *pastTable, jobs []*job, outcomes map[string]*outcome) 
 		if o == nil {
 			o = &outcome{} // The job is not finished, and needs all of its bundles.
 		}
-		finished = finished && o.finished()
+		finished = finished && o.tidy()
 		p.wake(o.purgeAt)
+		for i := range j.copies {
+			needed[j.copies[i].Key()] = true
+		}
 		for i := range j.bundles {
 			due, replaced := o.replaced[j.bundles[i].ID()]
 			if !replaced || !p.began.After(due) {
@@ -103,7 +108,10 @@ func (p *pass) release(t *pastTable, jobs []*job, outcomes map[string]*outcome) 
 	for i := range t.bundles {
 		if key := t.bundles[i].Key(); !needed[key] {
 			finished = false
-			if o := p.objects[objectID{t.chunks, key}]; o != nil {
+			removedByJob := t.bundles[i].HasCopies() && p.Copies != nil
+			if removedByJob {
+				p.wake(p.began) // The next pass can write the note on the table.
+			} else if o := p.objects[objectID{t.chunks, key}]; o != nil {
 				o.claims--
 			}
 		}
@@ -141,8 +149,7 @@ func (p *pass) jobsOf(ctx context.Context, t *pastTable) ([]*job, error) {
 		return nil, err
 	}
 	for i := range bundles {
-		j := jobOf(bundles[i].Tenant)
-		j.bundles = append(j.bundles, bundles[i])
+		jobOf(bundles[i].Tenant).add(&bundles[i])
 	}
 	jobs := make([]*job, 0, len(byTenant))
 	for _, tenant := range slices.Sorted(maps.Keys(byTenant)) {

@@ -94,6 +94,7 @@ func (m *builder) storage() {
 	c := skipstore.DefaultConfig
 	c.Enabled, c.FilterBits, c.MinChunk, c.CacheBytes = s.Enabled, s.FilterBits, s.MinChunkSize, int64(s.CacheSize)
 	c.Directory, c.DiskBytes = m.cfg.Common.PathPrefix, int64(s.DiskSize)
+	c.Copies = s.BuildPerPass > 0
 	c.FieldShare = 0
 	m.check("logstore.skip_index", c.Validate())
 	if col := m.cfg.Logstore.Columns; col.Enabled {

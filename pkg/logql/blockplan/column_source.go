@@ -208,10 +208,11 @@ func (c *ColumnSource) AllStored() bool { return c.allStored }
 // over, which spares the build most of its work.
 func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (taken bool) {
 	block := s.Block
-	if c == nil || !block.Compressed() || s.Reason == Masked {
+	if c == nil || !block.Compressed() || s.Reason == Masked || s.pinned {
 		return false
 	}
-	id, again := c.blockID(stream, block.MinTime, block.MaxTime, block.Entries, block.Sum(), block.Bytes()), false
+	sum, length := block.Stored()
+	id, again := c.blockID(stream, block.MinTime, block.MaxTime, block.Entries, sum, length), false
 	for _, source := range c.sources {
 		again = c.cache.Ask(&id, source, c.request) || again
 	}

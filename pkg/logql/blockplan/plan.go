@@ -32,6 +32,8 @@ type Step struct {
 	Reason Reason
 	// Narrowed is set if the block has entries beyond First and Last, which must not be counted.
 	Narrowed bool
+	// pinned is set if Block is valid only until the pins of the query are released.
+	pinned bool
 	// First and Last bound the entries, both inclusive.
 	First int64
 	Last  int64
@@ -116,7 +118,8 @@ func FetchBytes(steps []Step) (bytes int64) {
 			continue
 		}
 		_, length, compressed := s.Index.Sum(s.Number)
-		if !compressed || s.Reason == Masked { // The visible entries of a masked block are not compressed again.
+		// The visible entries of a masked block are not compressed again.
+		if !compressed || s.Reason == Masked || mayBeCopied(s.Index) {
 			length += s.Index.Size(s.Number)
 		}
 		bytes += int64(max(length, 1))

@@ -34,13 +34,15 @@ type Planner struct {
 	finestBound int64
 	// alwaysLines is set if the query needs the lines of every block, whatever its skip index has.
 	alwaysLines Reason
+	// inPlace is set if tiny blocks are read where they are cached.
+	inPlace bool
 	// openedBytes is a moving average of the sizes of the chunks that were opened without a block index.
 	openedBytes atomic.Int64
 }
 
 // New returns the planner of a query.
 func New(needs Needs) *Planner {
-	p := &Planner{needs: needs}
+	p := &Planner{needs: needs, inPlace: needs.readsInPlace()}
 	p.openedBytes.Store(targetChunkBytes / 2)
 	if needs.Pipeline != nil {
 		p.filters = needs.Pipeline.Filters()
@@ -120,9 +122,13 @@ func (p *Planner) Cached(stream labels.Labels, c *Chunk, shared Shared) (plan Pl
 		}
 		return Plan{}, false
 	}
+	if p.excludesTiny(stream, c) {
+		return withoutSteps(1), true
+	}
 	plan, _ = p.plan(stream, c, shared, func(parts skipindex.Parts) (logql.BlockIndex, error) {
 		return c.CachedBlockIndex(p.needs.Pins, parts), nil
 	})
+	p.readInPlace(stream, &plan)
 	return plan, plan.Index != nil
 }
 

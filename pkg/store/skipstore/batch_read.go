@@ -27,6 +27,8 @@ type QueryBatch struct {
 	owners map[bundleOwner]*wantedBundles
 	// sifting is set once Sift has been called.
 	sifting atomic.Bool
+	// matchingCopies counts the chunks since CopyRulesOut has last ruled one out.
+	matchingCopies atomic.Int64
 }
 
 // NewQueryBatch returns a batch of chunks. It iterates over them at most once.

@@ -2,6 +2,7 @@ package skipstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/lru"
 	"logstore/internal/membudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
@@ -177,6 +179,8 @@ type bundleCache struct {
 	// lookups has the rows that ID tables have for hashes, and lookedUp is the total number of hashes and rows.
 	lookups  map[idLookup][]int
 	lookedUp int
+	// downloaded has bundles of copies by key. It may be nil.
+	downloaded *lru.Cache[string, *downloadedCopies]
 }
 
 type bundleOwner struct {
@@ -196,6 +200,12 @@ type bundleInfo struct {
 	opening shared[openedBundle]
 	// lookingUp lets one query at a time read the ID table, so that the shards of a query read a page once.
 	lookingUp shared[struct{}]
+
+	// The fields below are for a bundle of copies. misses counts the chunks in its time range that were sought since
+	// its last download.
+	misses      atomic.Int64
+	downloads   atomic.Int32
+	downloading shared[*downloadedCopies]
 }
 
 func newBundleInfo(b *ListedBundle) *bundleInfo {
@@ -277,7 +287,9 @@ func (s *Store) readBundle(ctx context.Context, b objstore.Bucket, info *bundleI
 		err = fmt.Errorf("%w: bundle ends at byte %d", skipindex.ErrCorrupt, e.From+len(data))
 	}
 	if err != nil {
-		if ctx.Err() == nil {
+		if info.HasCopies() && errors.Is(err, objstore.ErrNotFound) {
+			s.bundles.copiesGone(info.group(b), info)
+		} else if ctx.Err() == nil {
 			s.failed(err)
 			s.markDamaged(info)
 			s.bundles.expireSoon(info.group(b), s.now())

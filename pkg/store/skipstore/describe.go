@@ -16,6 +16,8 @@ import (
 type Config struct {
 	// Enabled enables writing and reading skip indexes.
 	Enabled bool
+	// Copies enables writing copies of new tiny chunks. It needs a bundler, which erases those of expired chunks.
+	Copies bool
 	// FilterBits is the size of Bloom filters in bits per key of a word, half of that of an ID; 0 disables them.
 	FilterBits float64
 	// MaxShare bounds the columns of a block relative to its compressed size. A filter is sized by its keys.

@@ -14,7 +14,9 @@
 //     start builds them again (store.RestoreSkipIndexes). If that fails, queries read the chunks instead, until package
 //     bundler has rebuilt the skip indexes after the end of the day.
 //   - slice: a piece of a new bundle in the cache that members share, such as Redis (write_through.go).
-//   - Erasure: the removal of single skip indexes from the bucket, for delete requests (erase.go).
+//   - copy: the entries of a tiny chunk in a bundle of copies (package copies). copy_write.go decides which chunks get
+//     one, and copy_read.go when a query reads it in place of the chunk's object.
+//   - Erasure: the removal of single skip indexes and copies from the bucket, for delete requests (erase.go).
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
 //     miss also reads the same parts from the bundles of its other days, so that a month takes one round trip
 //     (readahead.go).
@@ -24,6 +26,6 @@
 // The skip index of a small chunk that has none is built and cached when a query first reads the chunk. A damaged skip
 // index counts as missing, and the chunk is read instead.
 //
-// Mutexes guard the caches. None is held during I/O. Goroutines that read bundles end with the context of their query.
+// Mutexes guard the caches. None is held during a request. Goroutines that read bundles end with the context of their query.
 // FlushBuffer waits for those that write bundles.
 package skipstore

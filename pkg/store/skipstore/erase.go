@@ -37,7 +37,7 @@ type Erasure struct {
 	Changed bool
 }
 
-// Erase removes skip indexes from all bundles and shared objects, also if skip indexes are disabled. It writes the
+// Erase removes skip indexes and copies from all bundles and shared objects, also if they are disabled. It writes the
 // other skip indexes of an object to a new one, and removes the old object at once. A query that still has the old
 // object in its list reads the chunks. An object that is damaged or of another version gets no replacement.
 func (s *Store) Erase(ctx context.Context, buckets []objstore.Bucket, e *Erasure) error {
@@ -107,23 +107,43 @@ func (e *Erasure) examine(
 	}
 
 	bundles = slices.DeleteFunc(bundles, func(b ListedBundle) bool { return !e.concerns(&b.BundleName) })
-	directories, err := readDirectories(ctx, in, bundles, (*ListedBundle).readAnyMiddle)
+	rows := make([][]model.ChunkRef, len(bundles))
+	err = readEach(ctx, len(bundles), func(ctx context.Context, i int) (err error) {
+		rows[i], err = bundles[i].readRefs(ctx, in)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	for i, directory := range directories {
+	for i := range bundles {
 		key := bundles[i].ObjectKey()
-		if _, known := refs[key]; !known || directory == nil {
+		if _, known := refs[key]; !known || rows[i] == nil {
 			delete(refs, key)
 			continue
 		}
-		for _, ref := range directory.Refs() {
+		for _, ref := range rows[i] {
 			if first, last := ref.Bounds(); e.Overlaps(ref.Tenant, first, last) {
 				refs[key] = append(refs[key], ref)
 			}
 		}
 	}
 	return refs, nil
+}
+
+// readRefs returns the chunks in the directory of a bundle of any kind and version, or nil if they are unknown.
+func (b *ListedBundle) readRefs(ctx context.Context, in objstore.Bucket) ([]model.ChunkRef, error) {
+	if b.HasCopies() {
+		_, directory, err := b.readCopies(ctx, in, b.Middle.To)
+		if directory == nil {
+			return nil, err
+		}
+		return directory.Refs(), nil
+	}
+	middle, err := b.readAnyMiddle(ctx, in)
+	if directory := b.directoryOf(middle); directory != nil {
+		return directory.Refs(), nil
+	}
+	return nil, err
 }
 
 // eraseFrom applies an erasure to some objects.
@@ -149,6 +169,11 @@ func (s *Store) eraseFrom(ctx context.Context, in objstore.Bucket, objects []Lis
 
 		e.Changed = true
 		group.Go(func() error {
+			if known && object.HasCopies() {
+				stays := func(_ int, ref model.ChunkRef) bool { return !gone[ref] }
+				_, err := s.MergeCopies(ctx, in, objects[i:i+1], stays)
+				return err
+			}
 			if known && object.isCurrent() {
 				if err := s.copyWithout(ctx, in, object, gone); err != nil {
 					return err

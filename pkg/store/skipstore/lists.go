@@ -34,6 +34,9 @@ type bundleList struct {
 	changes int
 	// bundles is replaced, and never modified.
 	bundles []*bundleInfo
+	// copies are the bundles of copies, and gone has the keys of those among them that were found missing.
+	copies []*bundleInfo
+	gone   []string
 }
 
 // listOf returns the cached list of a group.
@@ -78,7 +81,11 @@ func (p *bundleCache) add(in objstore.Bucket, b *ListedBundle) {
 	defer p.mu.Unlock()
 	delete(p.bursts, b.group(in).bundleOwner)
 	if l := p.lists[b.group(in)]; l != nil {
-		l.bundles = append(slices.Clip(l.bundles), newBundleInfo(b))
+		if b.HasCopies() {
+			l.copies = append(l.copies, newBundleInfo(b))
+		} else {
+			l.bundles = append(slices.Clip(l.bundles), newBundleInfo(b))
+		}
 		l.changes++
 	}
 }
@@ -181,10 +188,12 @@ func (s *Store) renewList(ctx context.Context, g bundleGroup, l *bundleList) err
 	if ok {
 		return nil
 	}
-	var found []*bundleInfo
+	var found, copies []*bundleInfo
 	err := s.listDay(ctx, g, func(o objstore.ObjectInfo) {
 		if name, ok := ParseBundleKey(o.Key); ok && o.Size <= math.MaxInt32 && name.fits(o.Size) {
 			found = append(found, newBundleInfo(&ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime}))
+		} else if ok && name.fitsCopies(o.Size) {
+			copies = append(copies, newBundleInfo(&ListedBundle{BundleName: name, Size: o.Size}))
 		}
 	})
 	if ctx.Err() != nil {
@@ -193,6 +202,12 @@ func (s *Store) renewList(ctx context.Context, g bundleGroup, l *bundleList) err
 	s.failed(err)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if err == nil {
+		l.copies = copies
+		l.gone = slices.DeleteFunc(l.gone, func(key string) bool {
+			return !slices.ContainsFunc(copies, func(b *bundleInfo) bool { return b.key == key })
+		})
+	}
 	switch {
 	case err != nil:
 		l.expires = s.now().Add(failedFor)

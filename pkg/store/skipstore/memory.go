@@ -26,8 +26,11 @@ func (s *Store) find(pins *mapped.Pins, ref *model.ChunkRef, want skipindex.Part
 	return r, none, ok
 }
 
-// ClearCache removes all cached skip indexes.
-func (s *Store) ClearCache() { s.cache.ring.Clear() }
+// ClearCache removes all cached skip indexes and copies.
+func (s *Store) ClearCache() {
+	s.bundles.forgetCopies()
+	s.cache.ring.Clear()
+}
 
 // Unread reports whether the cache has no skip index of a chunk.
 func (s *Store) Unread(ref *model.ChunkRef) bool {

@@ -34,7 +34,7 @@ func (s *mmapCache) hash(ref *model.ChunkRef) uint64 {
 		return high ^ low
 	}
 	h := mix(ref.Fingerprint, uint64(ref.From)<<32^uint64(ref.Checksum))
-	return max(mix(h, maphash.String(s.seed, ref.Tenant)^uint64(ref.Through)), 1)
+	return max(mix(h, maphash.String(s.seed, ref.Tenant)^uint64(ref.Through)), 2) &^ copyBit
 }
 
 // slotLocked returns the slot of a chunk's record, or nil, and marks the record as used.
@@ -118,8 +118,11 @@ func (s *mmapCache) write(data []byte, hashes []uint64, ends []int, from int) er
 	return s.ring.Append(data, hashes, func(number uint32, at int) {
 		begin := 0
 		for i, h := range hashes {
-			record := skipindex.OpenCached(data[begin:])
-			s.places.set(slot{hash: h, segment: number, at: uint32((at + begin) / skipindex.RecordAlign), summary: record.Summary()})
+			p := slot{hash: h, segment: number, at: uint32((at + begin) / skipindex.RecordAlign)}
+			if h&copyBit == 0 {
+				p.summary = skipindex.OpenCached(data[begin:]).Summary()
+			}
+			s.places.set(p)
 			begin = ends[i] - from
 		}
 	})

@@ -63,7 +63,7 @@ func splitGroups(groups map[bundleGroup]map[model.ChunkRef][]byte) (alone []bund
 func (s *Store) writeShared(
 	ctx context.Context, small []bundleGroup, groups map[bundleGroup]map[model.ChunkRef][]byte,
 ) error {
-	name := BundleName{Tenant: SharedTenant, Table: small[0].table, State: randomState()}
+	name := BundleName{Tenant: SharedTenant, Table: small[0].table, State: newState(BundleVersions, 0)}
 	bundles, count := make([]*skipindex.BundleWriter, len(small)), 0
 	for i, g := range small {
 		w := &skipindex.BundleWriter{Tenant: g.tenant}

@@ -49,7 +49,10 @@ func (s *Store) newSieve(w *wantedBundles, search skipindex.IDSearch, want skipi
 // takes reports whether a bundle is sifted.
 func (v *sieve) takes(p *wantedBundle) bool {
 	ranges, _ := p.ranges(v.want)
-	return p.IDs.PageSize > 0 && sizeOf(ranges) >= v.minBytes
+	// The smallest filter is more than half as large as its row and its head. Where copies have replaced the filters,
+	// only the ID table spares the search all their lines.
+	lacksFilters := int(p.Size)-p.IDs.Size()-p.Middle.To < p.Middle.Len()/2
+	return p.IDs.PageSize > 0 && (sizeOf(ranges) >= v.minBytes || lacksFilters)
 }
 
 // siftedBundle is the result of sifting a bundle. Its zero value says nothing.

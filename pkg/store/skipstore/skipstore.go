@@ -92,7 +92,12 @@ func (s *Store) PutDescribed(ctx context.Context, ref model.ChunkRef, object []b
 		return fmt.Errorf("cannot describe chunk %s: %w", schema.ContentKey(ref), err)
 	}
 	s.put(ref, o)
-	return s.addToBuffer(ctx, ref, o.Append(nil))
+	data := o.Append(nil)
+	if s.cfg.Copies {
+		s.buffer.addFlushed(s.groupOf(ref), o, data, object)
+		return s.uploadIfFull(ctx)
+	}
+	return s.addToBuffer(ctx, ref, data)
 }
 
 // Read returns the skip index of a chunk with at least the wanted parts, nil if there is none that can be used. batch

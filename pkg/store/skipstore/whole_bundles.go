@@ -130,14 +130,39 @@ func readDirectories(
 	readMiddle func(*ListedBundle, context.Context, objstore.Bucket) ([]byte, error),
 ) ([]*skipindex.Bundle, error) {
 	directories := make([]*skipindex.Bundle, len(bundles))
+	err := readEach(ctx, len(bundles), func(ctx context.Context, i int) error {
+		middle, err := readMiddle(&bundles[i], ctx, in)
+		directories[i] = bundles[i].directoryOf(middle)
+		return err
+	})
+	return directories, err
+}
+
+// Surveyed is the directory of a bundle, with the footprint of each of its rows.
+type Surveyed struct {
+	Directory  *skipindex.Bundle
+	Footprints []skipindex.Footprint
+}
+
+// Survey is ReadDirectories with the footprints of the chunks.
+func Survey(ctx context.Context, in objstore.Bucket, bundles []ListedBundle) ([]Surveyed, error) {
+	out := make([]Surveyed, len(bundles))
+	err := readEach(ctx, len(bundles), func(ctx context.Context, i int) error {
+		middle, err := bundles[i].readMiddle(ctx, in)
+		if directory := bundles[i].directoryOf(middle); directory != nil {
+			out[i] = Surveyed{directory, directory.Footprints(middle)}
+		}
+		return err
+	})
+	return out, err
+}
+
+// readEach calls read concurrently with the numbers below n.
+func readEach(ctx context.Context, n int, read func(ctx context.Context, i int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(requestsAtOnce)
-	for i := range bundles {
-		group.Go(func() error {
-			middle, err := readMiddle(&bundles[i], ctx, in)
-			directories[i] = bundles[i].directoryOf(middle)
-			return err
-		})
+	for i := range n {
+		group.Go(func() error { return read(ctx, i) })
 	}
-	return directories, group.Wait()
+	return group.Wait()
 }

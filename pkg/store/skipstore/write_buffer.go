@@ -19,13 +19,24 @@ import (
 // writeBuffer has the skip indexes that this process has built and not uploaded yet. They are uploaded in bundles,
 // together with the index files of their chunks: one object for each tenant and day instead of one for each chunk.
 type writeBuffer struct {
-	// turn is a semaphore for uploads. So at most twice maxBuffered is in memory, and no upload is running after
+	// turn is a semaphore for uploads. So at most two full buffers are in memory, and no upload is running after
 	// FlushBuffer.
 	turn chan struct{}
 
 	mu     sync.Mutex
 	groups map[bundleGroup]map[model.ChunkRef][]byte
 	bytes  int
+	// flushed has the chunks of the groups, and tinyBytes is the size of their objects in it.
+	flushed   map[bundleGroup]*flushed
+	tinyBytes int
+}
+
+// flushed is what an upload needs to copy the tiny chunks of a group.
+type flushed struct {
+	// tiny has the objects of the tiny chunks.
+	tiny map[model.ChunkRef][]byte
+	// otherBytes is the size of the other chunks and their skip indexes.
+	otherBytes int
 }
 
 // bundleGroup identifies the skip indexes that share a bundle.
@@ -35,7 +46,8 @@ type bundleGroup struct {
 }
 
 const (
-	// maxBuffered is the size above which the buffer is uploaded before the next index file.
+	// maxBuffered is the size of skip indexes, or of tiny chunks, above which the buffer is uploaded before the next
+	// index file.
 	maxBuffered = 8 << 20
 	// maxNewBundle bounds a bundle. A full buffer is a little larger than maxBuffered, and should not make two.
 	maxNewBundle = maxBuffered * 3 / 2
@@ -52,6 +64,29 @@ func newWriteBuffer() *writeBuffer { return &writeBuffer{turn: make(chan struct{
 func (f *writeBuffer) add(g bundleGroup, ref model.ChunkRef, data []byte, limit int) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	return f.addLocked(g, ref, data, limit)
+}
+
+// addFlushed adds the skip index of a new chunk, and a copy of its object if it is tiny.
+func (f *writeBuffer) addFlushed(g bundleGroup, o *skipindex.ChunkIndex, data, object []byte) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.addLocked(g, o.Ref, data, math.MaxInt)
+	if f.flushed == nil {
+		f.flushed = map[bundleGroup]*flushed{}
+	}
+	if f.flushed[g] == nil {
+		f.flushed[g] = &flushed{tiny: map[model.ChunkRef][]byte{}}
+	}
+	if o.Tiny() {
+		f.flushed[g].tiny[o.Ref] = slices.Clone(object)
+		f.tinyBytes += len(object)
+	} else {
+		f.flushed[g].otherBytes += len(object) + len(data)
+	}
+}
+
+func (f *writeBuffer) addLocked(g bundleGroup, ref model.ChunkRef, data []byte, limit int) bool {
 	more := len(data) - len(f.groups[g][ref])
 	if f.bytes+more > limit {
 		return false
@@ -83,16 +118,16 @@ func (f *writeBuffer) retain(failed []bundleGroup, groups map[bundleGroup]map[mo
 func (f *writeBuffer) full() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.bytes > maxBuffered
+	return max(f.bytes, f.tinyBytes) > maxBuffered
 }
 
 // take returns the contents of the buffer and empties it.
-func (f *writeBuffer) take() map[bundleGroup]map[model.ChunkRef][]byte {
+func (f *writeBuffer) take() (map[bundleGroup]map[model.ChunkRef][]byte, map[bundleGroup]*flushed) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	groups := f.groups
-	f.groups, f.bytes = nil, 0
-	return groups
+	groups, chunks := f.groups, f.flushed
+	f.groups, f.bytes, f.flushed, f.tinyBytes = nil, 0, nil, 0
+	return groups, chunks
 }
 
 // groupOf returns the group of a chunk's skip index.
@@ -104,6 +139,10 @@ func (s *Store) groupOf(ref model.ChunkRef) bundleGroup {
 // upload (backpressure).
 func (s *Store) addToBuffer(ctx context.Context, ref model.ChunkRef, data []byte) error {
 	s.buffer.add(s.groupOf(ref), ref, data, math.MaxInt)
+	return s.uploadIfFull(ctx)
+}
+
+func (s *Store) uploadIfFull(ctx context.Context) error {
 	if !s.buffer.full() {
 		return nil
 	}
@@ -129,7 +168,7 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 	}
 	var writers errgroup.Group // without a context: if one fails, the others are still tried
 	writers.SetLimit(bufferWriters)
-	groups := s.buffer.take()
+	groups, chunks := s.buffer.take()
 	write := func(of []bundleGroup, put func() error) {
 		writers.Go(func() error {
 			err := put()
@@ -141,7 +180,12 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 	}
 	alone, together := splitGroups(groups)
 	for _, g := range alone {
-		write([]bundleGroup{g}, func() error { return s.writeGroup(ctx, g, groups[g]) })
+		write([]bundleGroup{g}, func() error {
+			if err := s.copyFlushed(ctx, g, chunks[g], groups[g]); err != nil {
+				return err
+			}
+			return s.writeGroup(ctx, g, groups[g])
+		})
 	}
 	for _, small := range together {
 		write(small, func() error { return s.writeShared(ctx, small, groups) })
@@ -151,12 +195,12 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 
 // writeGroup uploads the skip indexes of a group, in one or more bundles.
 func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte) error {
-	return s.writeGroupBy(ctx, g, objects, s.upload)
+	return s.writeGroupBy(ctx, g, objects, 0, s.upload)
 }
 
-// writeGroupBy is writeGroup with the function that stores a bundle.
+// writeGroupBy is writeGroup with a generation, and the function that stores a bundle.
 func (s *Store) writeGroupBy(
-	ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte,
+	ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte, generation int,
 	upload func(ctx context.Context, to objstore.Bucket, key string, data []byte) error,
 ) error {
 	refs := make([]model.ChunkRef, 0, len(objects))
@@ -164,7 +208,7 @@ func (s *Store) writeGroupBy(
 		refs = append(refs, ref)
 	}
 	slices.SortFunc(refs, skipindex.CompareBundled)
-	state := randomState()
+	state := newState(BundleVersions, generation)
 	w, part := skipindex.BundleWriter{Tenant: g.tenant}, 0
 	write := func() error {
 		data, layout := w.Bytes()
@@ -189,9 +233,12 @@ func (s *Store) writeGroupBy(
 	return write()
 }
 
-// randomState returns a state that makes the key of a member's bundle unique.
-func randomState() string {
+// newState returns a state that makes the key of a bundle unique.
+func newState(versions string, generation int) string {
+	if generation > 0 {
+		versions += fmt.Sprintf("g%xh", generation)
+	}
 	var own [16]byte
 	_, _ = rand.Read(own[:])
-	return BundleVersions + hex.EncodeToString(own[:])
+	return versions + hex.EncodeToString(own[:])
 }

@@ -1,0 +1,296 @@
+package bundler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/format/copies"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
+	"logstore/pkg/store/skipstore"
+)
+
+const (
+	// minCopied is the number of tiny chunks without a row in a bundle of copies from which a job copies them.
+	minCopied = 16
+	// maxCopiedAtOnce bounds the chunks and skip indexes that a job holds in memory.
+	maxCopiedAtOnce = 4 << 20
+)
+
+// copiedChunks is what a job knows about its bundles of copies.
+type copiedChunks struct {
+	// refs are the tenant's chunks, sorted. owners has the bundle that keeps the row of each, or nil.
+	refs   []model.ChunkRef
+	owners []*candidate
+	// added is what the rows of the bundles add to the stored bytes.
+	bundles []*candidate
+	added   float64
+	// damaged is set if a merge could not read all rows.
+	damaged bool
+}
+
+// ownerOf returns the bundle that keeps the row of a chunk, or nil.
+func (c *copiedChunks) ownerOf(ref model.ChunkRef) *candidate {
+	if i, live := slices.BinarySearchFunc(c.refs, ref, skipindex.CompareBundled); live {
+		return c.owners[i]
+	}
+	return nil
+}
+
+// readCopied gives each of the sorted chunks to the largest bundle of copies that has its row.
+func (j *job) readCopied(ctx context.Context, refs []model.ChunkRef) (*copiedChunks, error) {
+	slices.SortStableFunc(j.copies, func(x, y skipstore.ListedBundle) int { return cmp.Compare(y.Size, x.Size) })
+	directories, err := skipstore.ReadCopyDirectories(ctx, j.t.chunks, j.copies)
+	if err != nil {
+		return nil, err
+	}
+	copied := &copiedChunks{refs: refs, owners: make([]*candidate, len(refs))}
+	for k, directory := range directories {
+		b := &candidate{Source: Source{ListedBundle: j.copies[k]}}
+		copied.bundles = append(copied.bundles, b)
+		rows := cmp.Or(directory, &copies.Directory{}).Rows
+		for _, row := range rows {
+			switch i, live := slices.BinarySearchFunc(refs, row.ChunkRef, skipindex.CompareBundled); {
+			case !live:
+				b.dead++
+			case copied.owners[i] != nil:
+				b.shadowed++
+			default:
+				copied.owners[i] = b
+				copied.added += float64(b.Size)/float64(len(rows)) - float64(row.Freed)
+				b.owned++
+			}
+		}
+	}
+	return copied, nil
+}
+
+// mergeCopies merges the small bundles of copies by size tiers, and drops the rows of removed chunks. Unlike skip
+// indexes these do not wait for a quiet index, so retention erases them within about an hour. purgeAt is when the first
+// bundle that still has such rows is old enough; zero if there is none.
+func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks) (purgeAt time.Time, err error) {
+	var rewritten, small []*candidate
+	for _, b := range copied.bundles {
+		// A member uploads its index file after its bundle. A bundle of the compactor had only known chunks.
+		due := b.ModTime.Add(unnamed)
+		switch {
+		case b.dead > 0 && b.Generation() == 0 && !j.began.After(due):
+			purgeAt = earlier(purgeAt, due)
+		case b.owned == 0 || b.dead > 0 || b.shadowed > 0:
+			rewritten = append(rewritten, b)
+		case b.Size < skipstore.FullCopies*3/4:
+			small = append(small, b)
+		}
+	}
+	sources := addTiers(slices.Clone(rewritten), small)
+	slices.SortStableFunc(sources, func(x, y *candidate) int { return cmp.Compare(x.Last, y.Last) })
+	for len(sources) > 0 && err == nil {
+		n := 1
+		for size := sources[0].Size; n < len(sources) && size+sources[n].Size <= skipstore.FullCopies; n++ {
+			size += sources[n].Size
+		}
+		if n > 1 || slices.Contains(rewritten, sources[0]) {
+			err = j.replaceCopies(ctx, copied, sources[:n])
+		}
+		sources = sources[n:]
+	}
+	return purgeAt, err
+}
+
+// replaceCopies merges some bundles of copies into one, and updates j.copies.
+func (j *job) replaceCopies(ctx context.Context, copied *copiedChunks, sources []*candidate) error {
+	if err := j.memory.Acquire(ctx, maxBundle); err != nil {
+		return err
+	}
+	defer j.memory.Release(maxBundle)
+	listed, unread := make([]skipstore.ListedBundle, len(sources)), 0
+	for i, b := range sources {
+		listed[i] = b.ListedBundle
+		unread += b.owned + b.shadowed + b.dead
+	}
+	written, err := j.Copies.MergeCopies(ctx, j.t.chunks, listed, func(source int, ref model.ChunkRef) bool {
+		unread--
+		return copied.ownerOf(ref) == sources[source]
+	})
+	if err != nil {
+		return err
+	}
+	copied.damaged = copied.damaged || unread > 0
+	j.copies = slices.DeleteFunc(j.copies, func(b skipstore.ListedBundle) bool { return slices.Contains(listed, b) })
+	j.copies = append(j.copies, written...)
+	return nil
+}
+
+// uncopied is a tiny chunk without a row in a bundle of copies.
+type uncopied struct {
+	ref model.ChunkRef
+	skipindex.Footprint
+}
+
+// findUncopied returns the tiny chunks that lack a row, unless they are few, and the bytes that their copies may add
+// besides their own shares.
+func (j *job) findUncopied(copied *copiedChunks, bundles []skipstore.Surveyed) (missing []uncopied, spare float64) {
+	footprints := make([]skipindex.Footprint, len(copied.refs))
+	for _, b := range bundles {
+		if b.Directory == nil {
+			continue
+		}
+		for row, ref := range b.Directory.Refs() {
+			if i, live := slices.BinarySearchFunc(copied.refs, ref, skipindex.CompareBundled); live {
+				footprints[i] = b.Footprints[row]
+			}
+		}
+	}
+	for i, f := range footprints {
+		if f.Tiny && copied.owners[i] == nil {
+			missing = append(missing, uncopied{copied.refs[i], f})
+		} else {
+			spare += skipstore.CopyShare * float64(f.Bytes)
+		}
+	}
+	if len(missing) < minCopied || j.Copies == nil {
+		return nil, 0
+	}
+	return missing, max(0, spare-copied.added)
+}
+
+// lacksCopies reports whether the last job of a tenant of the table has found tiny chunks to copy.
+func (p *pass) lacksCopies(t *pastTable) bool {
+	for _, o := range p.outcomes[t.Name] {
+		if o.lacksCopies {
+			return true
+		}
+	}
+	return false
+}
+
+// copyAll copies the tiny chunks of past days, from the newest day on. It gets what is left of a pass, and its tables
+// are no backlog: after an upgrade they may be all.
+func (p *pass) copyAll(ctx context.Context) error {
+	var errs []error
+	for _, t := range slices.Backward(p.open) {
+		if !p.lacksCopies(t) {
+			continue
+		}
+		p.wake(p.began)
+		if !p.mayBuild(ctx) {
+			break
+		}
+		if err := p.copyTable(ctx, t); err != nil {
+			errs = append(errs, fmt.Errorf("cannot copy the tiny chunks of table %s: %w", t.Name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (p *pass) copyTable(ctx context.Context, t *pastTable) error {
+	jobs, err := p.jobsOf(ctx, t)
+	if err != nil {
+		return err
+	}
+	var group errgroup.Group
+	group.SetLimit(jobsAtOnce)
+	for _, j := range jobs {
+		if o := p.outcomes[t.Name][j.tenant]; o != nil && o.lacksCopies && p.mayBuild(ctx) {
+			delete(p.outcomes[t.Name], j.tenant)
+			delete(p.awaitsCopies, t.Name)
+			group.Go(func() error { return j.copyPast(ctx) })
+		}
+	}
+	return group.Wait()
+}
+
+// copyPast copies the tiny chunks of a past day. It lists the bundles again, because the pass may have merged them.
+func (j *job) copyPast(ctx context.Context) error {
+	j.bundles, j.copies = nil, nil
+	err := j.t.chunks.List(ctx, skipstore.BundlePrefix+j.tenant+"/"+j.t.Name+"/", func(o objstore.ObjectInfo) error {
+		if name, ok := skipstore.ParseBundleKey(o.Key); ok {
+			j.add(&skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime})
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	plan, err := j.readPlan(ctx)
+	if err != nil {
+		return err
+	}
+	copied, err := j.readCopied(ctx, plan.refs)
+	if err != nil {
+		return err
+	}
+	return j.copyTiny(ctx, copied, plan.surveyed)
+}
+
+// copyTiny copies the tiny chunks that lack a row, until the pass has used up its time or its chunks.
+func (j *job) copyTiny(ctx context.Context, copied *copiedChunks, bundles []skipstore.Surveyed) (err error) {
+	missing, spare := j.findUncopied(copied, bundles)
+	if len(missing) == 0 {
+		return nil
+	}
+	generation, size := 1, 0
+	for i := range j.bundles {
+		generation = max(generation, j.bundles[i].Generation()+1)
+	}
+	for _, c := range missing {
+		size += c.Bytes
+	}
+	// Equal parts, because a few chunks alone compress badly.
+	partSize, sparePerChunk := size/(size/maxCopiedAtOnce+1), spare/float64(len(missing))
+	for len(missing) > 0 && j.mayBuild(ctx) && err == nil {
+		n := 0
+		for size := 0; n < len(missing) && size <= partSize; n++ {
+			size += missing[n].Bytes
+		}
+		if n = j.takeRoom(n); n > 0 {
+			err = j.copyChunks(ctx, missing[:n], sparePerChunk*float64(n), generation)
+		}
+		missing = missing[n:]
+	}
+	return err
+}
+
+// copyChunks reads some chunks and writes their copies. An unreadable chunk gets a row without a copy.
+func (j *job) copyChunks(ctx context.Context, missing []uncopied, spare float64, generation int) error {
+	if err := j.memory.Acquire(ctx, maxBundle); err != nil {
+		return err
+	}
+	defer j.memory.Release(maxBundle)
+	chunks := make([]*skipstore.TinyChunk, len(missing))
+	group, reading := errgroup.WithContext(ctx)
+	for i, c := range missing {
+		if j.builds.Acquire(reading, 1) != nil {
+			break
+		}
+		group.Go(func() error {
+			defer j.builds.Release(1)
+			read, err := j.ReadTiny(reading, j.Bucket.NameOf(c.ref))
+			chunks[i] = cmp.Or(read, &skipstore.TinyChunk{Ref: c.ref})
+			chunks[i].Unfiltered = !c.Filtered
+			if isUnreadable(err) {
+				return nil
+			}
+			return err
+		})
+	}
+	if err := cmp.Or(group.Wait(), ctx.Err()); err != nil {
+		return err
+	}
+	return j.Copies.CopyStored(ctx, chunks, spare, generation)
+}
+
+// earlier returns the earlier of two times, unless that is zero.
+func earlier(x, y time.Time) time.Time {
+	if x.IsZero() || !y.IsZero() && y.Before(x) {
+		return y
+	}
+	return x
+}

@@ -1,0 +1,70 @@
+package blockplan
+
+import (
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/mapped"
+	"logstore/internal/shortcut"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/pipeline"
+)
+
+// maxInPlace is the size up to which filtering and parsing the lines of a block costs no more than finding its columns.
+const maxInPlace = 4 << 10
+
+var blocksInPlace = shortcut.New("block: read in the cache of copies")
+
+// copiedIndex is the block index of a chunk whose only block may be in a cache, uncompressed.
+type copiedIndex interface {
+	// CachedBlock returns that block, or nil. It is valid until the pins are released.
+	CachedBlock(pins *mapped.Pins) *chunk.Block
+}
+
+// mayBeCopied reports whether Read may return the block of a chunk uncompressed, from a copy.
+func mayBeCopied(index logql.BlockIndex) bool {
+	return len(index.Blocks()) == 1 && index.Size(0) <= skipindex.MaxTinyBytes
+}
+
+// excludesTiny is Excludes for the next chunk of a log query, if that is tiny. Its skip index and its copy have mostly
+// come with those of other chunks since the query began.
+func (p *Planner) excludesTiny(stream labels.Labels, c *Chunk) bool {
+	if p.needs.Detail != Entries || p.needs.Pipeline == nil || !p.needs.Pipeline.FiltersLines() {
+		return false
+	}
+	if _, stored := c.Ref(); !stored {
+		return false
+	}
+	if stats, ok := c.BlockStats(); !ok || stats.Blocks != 1 || stats.LineBytes > skipindex.MaxTinyBytes {
+		return false
+	}
+	_, ruledOut := p.Excludes(stream, []Chunk{*c})
+	return ruledOut > 0
+}
+
+// readsInPlace reports whether the query scans tiny blocks where they are cached. Columns on demand still pay for
+// stages that are slower than line filters and the parsers of JSON and logfmt.
+func (n *Needs) readsInPlace() bool {
+	isSlow := func(c pipeline.ColumnSpec) bool { return c.Parts() == 0 && !c.OfLineFilters() && !c.Optional() }
+	return n.Detail == Samples && (n.Columns == nil || !slices.ContainsFunc(n.Columns.Columns, isSlow))
+}
+
+// readInPlace gives the plan of a tiny chunk its cached block. A goroutine for the fetch would cost more than the scan.
+func (p *Planner) readInPlace(stream labels.Labels, plan *Plan) {
+	if !p.inPlace || len(plan.Steps) != 1 {
+		return
+	}
+	s := &plan.Steps[0]
+	index, ok := plan.Index.(copiedIndex)
+	if !ok || !s.Unread() || s.Described.LineBytes > maxInPlace {
+		return
+	}
+	if s.Block = index.CachedBlock(p.needs.Pins); s.Block != nil {
+		s.pinned = true
+		p.useHeader(stream, s)
+		blocksInPlace.Taken(1)
+	}
+}

@@ -1,0 +1,68 @@
+package store
+
+import (
+	"context"
+
+	"logstore/internal/mapped"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+	"logstore/pkg/store/skipstore"
+)
+
+// openCopy returns the chunk from its copy, or nil if its object has to be read.
+func (p *chunkRef) openCopy(ctx context.Context, isTiny func() bool) *chunk.Chunk {
+	if p.name.Sized && p.name.KB > 2*skipindex.MaxTinyBytes>>10 { // This size includes the symbols.
+		return nil
+	}
+	skipIndexes, ref := p.store.skipIndexes, &p.name.ChunkRef
+	c := skipIndexes.CachedCopy(nil, ref)
+	if c == nil {
+		c = skipIndexes.FetchCopy(ctx, ref, isTiny)
+	}
+	if c != nil {
+		logql.FetchStatsOf(ctx).FromCache.Add(1)
+	}
+	return c
+}
+
+// readCopy is Read from the copy of a tiny chunk. It returns nil if the chunk's object has to be read.
+func (o *blockReads) readCopy(ctx context.Context, test *logql.EntryTest) *chunk.Chunk {
+	p := o.lc
+	if test != nil && test.TextTest != nil &&
+		p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, test.Predicates(), p.queryBatch) {
+		return chunk.Placeholder(1)
+	}
+	return p.openCopy(ctx, func() bool { return true })
+}
+
+// CachedBlock returns the only block of the chunk if its copy is cached, for package blockplan. The block is valid
+// until the pins are released.
+func (o *blockReads) CachedBlock(pins *mapped.Pins) *chunk.Block {
+	if c := o.lc.store.skipIndexes.CachedCopy(pins, &o.lc.name.ChunkRef); c != nil {
+		return &c.Blocks[0]
+	}
+	return nil
+}
+
+// isTiny reports whether the chunk has a skip index that says so.
+func (p *chunkRef) isTiny(ctx context.Context) bool {
+	var pins mapped.Pins
+	defer pins.Release()
+	index, _ := p.store.skipIndexes.Read(ctx, &pins, p.name.ChunkRef, 0, p.queryBatch) // Only the context can fail.
+	return index != nil && index.Tiny()
+}
+
+// ReadTinyChunk reads a chunk for SkipIndexes().CopyStored. Errors are those of a chunk.
+func (s *Store) ReadTinyChunk(ctx context.Context, name schema.ChunkName) (*skipstore.TinyChunk, error) {
+	object, err := s.verifiedObject(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	index, err := s.skipIndexes.Rebuild(ctx, name.ChunkRef, object)
+	if err != nil {
+		return nil, err
+	}
+	return &skipstore.TinyChunk{Ref: name.ChunkRef, Object: object, SkipIndex: index}, nil
+}
