@@ -80,7 +80,7 @@ func (q *Querier) Export(
 	ctx, _, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
 	lim := q.limitsOf(ctx, ids)
-	req.Origins = true
+	req.Origins, req.Export = true, model.Interval{Start: req.Start, End: req.End}
 	prepared, err := q.prepare(ctx, ids, lim, req, true)
 	if err != nil {
 		return engine.Result{}, err
@@ -179,8 +179,8 @@ func (e *export) read(ctx context.Context, p engine.LogRequest) (res engine.Resu
 }
 
 func (e *export) evaluate(r *request, p engine.LogRequest) (engine.Result, error) {
-	if mayBeLast := p.Limit == e.rest.Limit; !mayBeLast {
-		p.Export = model.Interval{Start: e.rest.Start, End: e.rest.End}
+	if mayBeLast := p.Limit == e.rest.Limit; mayBeLast {
+		p.Export = model.Interval{} // No block is worth caching.
 	}
 	if e.nextStream != nil {
 		// Neither other members nor the keys of the cache know of the restriction.

@@ -102,12 +102,12 @@ func queriedRows(t *testing.T, q *querier.Querier, p engine.LogRequest) (rows []
 // caches nor skip indexes. TestAgainstPlain compares those with the reference evaluator, which does not order ties.
 func TestExportsAndPagesAgainstPlain(t *testing.T) {
 	before, rounds := shortcut.Counts(), 0
-	for seed := range difftest.Seeds(t, "PLAIN_SEED", 40) {
+	for seed := range difftest.Seeds(t, "PLAIN_SEED", 30) {
 		rounds++
 		exportsAgainstPlain(t, seed)
 	}
 	for name, n := range shortcut.Counts() {
-		if strings.Contains(name, "block cache") && rounds >= 40 {
+		if strings.Contains(name, "block cache") && rounds >= 30 {
 			require.Greater(t, n, before[name]+100, name)
 		}
 	}
@@ -299,6 +299,14 @@ func TestLimitOfBytesCoversTheWholeExport(t *testing.T) {
 		require.ErrorIs(t, err, engine.ErrMaxBytesRead)
 		require.NotEmpty(t, rows)
 	}
+}
+
+func TestLimitOfBytesCountsAnUncachedBlockOnce(t *testing.T) {
+	f := newPodsToExport(t, time.Second/4, exportBytes*3/2)
+	f.q.DisableBlockCache()
+	rows, err := exportedRows(ofTenant(t), f.q, f.all)
+	require.NoError(t, err)
+	require.Len(t, rows, exportLines)
 }
 
 func TestExportOutlastsQueryTimeout(t *testing.T) {

@@ -20,6 +20,8 @@ const (
 	// shrink with the memory.
 	indexBytes = 256 << 20
 	maxVisits  = 128 << 10
+	// maxBlocks bounds the cached blocks of a chunk, unless they overlap. Several clients may read it at a time.
+	maxBlocks = 8
 	// idleTime is the time without a hit or a new block after which the cache is emptied.
 	idleTime = time.Minute
 )
@@ -55,7 +57,7 @@ type Chunk struct {
 func (c Chunk) memory(key *Key) int64 {
 	// The key has the labels once, and each result twice.
 	bytes := 4*int(unsafe.Sizeof(*key)) + (1+2*maxResults)*int(key.Stream.ByteSize()) + len(key.Mask)
-	bytes += len(c.Bounds) * int(unsafe.Sizeof(Bounds{}))
+	bytes += len(c.Bounds)*int(unsafe.Sizeof(Bounds{}))
 	for _, b := range c.Blocks {
 		bytes += int(unsafe.Sizeof(*b)) + len(b.sections)*int(unsafe.Sizeof(section{}))
 	}
@@ -148,18 +150,19 @@ func (c *Cache) clearIfIdle() {
 func (c *Cache) add(key *Key, bounds []Bounds, b *Block) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	blocks := []*Block{b}
+	added := Chunk{Bounds: bounds, Blocks: []*Block{b}, Results: new(Results)}
 	if old, _ := c.chunks.Get(*key); slices.Equal(old.Bounds, bounds) {
-		// Pages leave the older blocks behind. These would take the room of other streams in the index.
-		const recent = 4
+		added.Results = old.Results
 		for _, other := range old.Blocks {
+			// The blocks that pages have left behind would take the room of other streams in the index.
+			distance := max(other.Number-b.Number, b.Number-other.Number)
+			leftBehind := distance == 2 && old.Has((other.Number+b.Number)/2) || len(added.Blocks) >= maxBlocks
 			overlaps := other.First <= b.Last && b.First <= other.Last
-			if other.Number != b.Number && !c.evicted(other) && (overlaps || len(blocks) < recent) {
-				blocks = append(blocks, other)
+			if distance > 0 && !c.evicted(other) && (overlaps || !leftBehind) {
+				added.Blocks = append(added.Blocks, other)
 			}
 		}
 	}
-	added := Chunk{Bounds: bounds, Blocks: blocks, Results: new(Results)}
 	c.chunks.Put(*key, added, added.memory(key))
 	c.used = true
 	if c.idle == nil {
@@ -240,7 +243,7 @@ func (v *View) Get(key *Key, span model.Interval) Chunk {
 func (v *View) Full() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.bytes >= v.cache.ring.Limit()/4*3 || v.memory >= membudget.ForClients(indexBytes)/8*7
+	return v.bytes >= v.cache.ring.Limit()/4*3 || v.memory >= membudget.ForClients(indexBytes)
 }
 
 // Put stores the entries of a builder as one block of a chunk, if there is room. It keeps bounds.

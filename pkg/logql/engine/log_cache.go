@@ -73,6 +73,14 @@ func (r *logRun) mayBeCached(item *logItem) bool {
 	return r.cache != nil && (r.order.better(item.edge, r.cache.begin) || !r.req.Export.Empty())
 }
 
+// countedBefore reports whether an earlier page of an export has counted a block against the limit of bytes.
+func (r *logRun) countedBefore(item *logItem) bool {
+	export := r.req.Export
+	exportBegin, _ := r.edgesOf(export.Start, export.End-1)
+	begin, _ := r.edgesOf(r.span.Start, r.span.End-1)
+	return !export.Empty() && begin != exportBegin && r.order.better(item.edge, begin)
+}
+
 // storedKey returns the key of an item's chunk, if that is in the bucket.
 func (c *logCache) storedKey(item *logItem) (key blockcache.Key, ok bool) {
 	if item.needsSequence {

@@ -100,7 +100,11 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 	}()
 	acct := &r.run.q.acct
 	r.run.columns.source().Ask(item.stream.labels, &item.steps[0], nil)
-	if err := acct.load(r.batch, &item.steps[0]); err != nil {
+	load := acct.load
+	if r.run.countedBefore(&item) {
+		load = acct.reload
+	}
+	if err := load(r.batch, &item.steps[0]); err != nil {
 		return nil, err
 	}
 	pipe := r.run.pipe.Within(item.stream.labels)

@@ -58,6 +58,14 @@ type memTracker struct {
 
 // load decompresses the block of a step into the batch, and counts its bytes and its reason.
 func (a *memTracker) load(b *chunk.Batch, s *blockplan.Step) error {
+	if err := a.reload(b, s); err != nil {
+		return err
+	}
+	return a.lim.Budget.Read(int64(len(b.Buf)), a.lim)
+}
+
+// reload is load for a block that the limit of bytes has counted already.
+func (a *memTracker) reload(b *chunk.Batch, s *blockplan.Step) error {
 	if err := b.DecompressForScan(s.Block); err != nil {
 		return err
 	}
@@ -65,7 +73,7 @@ func (a *memTracker) load(b *chunk.Batch, s *blockplan.Step) error {
 	a.reasons[s.Reason].Add(1)
 	s.Reason.CountRead()
 	a.bytes.Add(int64(len(b.Buf)))
-	return a.lim.Budget.Read(int64(len(b.Buf)), a.lim)
+	return nil
 }
 
 // Hold takes n bytes of Memory for what stays between the runs of a query, such as results. A negative number releases

@@ -55,8 +55,8 @@ type LogRequest struct {
 	Categorize bool
 	// Origins fills LogEntry.Origin.
 	Origins bool
-	// Export is the time range that this page and the later pages of an export read. It only tells which blocks are
-	// worth caching, and other members do not get it.
+	// Export is the time range of the export of which this is a page. It changes no entry of the result, and other
+	// members do not get it.
 	Export model.Interval
 
 	// Step only limits the time range: as in Loki, the querier refuses a log query of too many steps.
