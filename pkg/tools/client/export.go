@@ -16,6 +16,8 @@ const (
 	exportPath = "/logstore/api/v1/export"
 	// maxRecord limits one line of an export, in bytes.
 	maxRecord = 1 << 30
+	// maxKnownLabels limits the JSON of the streams whose labels an export keeps decoded, in bytes.
+	maxKnownLabels = 2 << 20
 )
 
 // errCutShort is the error of an export without its last record. A proxy may end such a response cleanly.
@@ -24,7 +26,7 @@ var errCutShort = errors.New("the export was cut short")
 // ExportRequest asks for the entries of a log query in one response. A Limit of 0 means all entries.
 type ExportRequest struct {
 	Range
-	// LinesOnly lets the store leave out the labels of each entry that is alone at its timestamp.
+	// LinesOnly leaves out metadata and parsed labels, and maybe the labels of entries that share no timestamp.
 	LinesOnly bool
 	// Reached, if it is not nil, is told how far the store has searched while it finds nothing.
 	Reached func(time.Time)
@@ -40,6 +42,10 @@ type Export struct {
 	records *bufio.Scanner
 	entries int
 	summary *Result
+
+	// known has the labels of recent streams by their JSON, and knownBytes is the size of its keys.
+	known      map[string]map[string]string
+	knownBytes int
 }
 
 // exportRecord is one line of the response: an entry, a warning, the time reached, or the final status.
@@ -47,9 +53,8 @@ type exportRecord struct {
 	Timestamp *int64          `json:"timestamp,string"`
 	Line      string          `json:"line"`
 	Labels    json.RawMessage `json:"labels"`
-
-	Metadata map[string]string `json:"structuredMetadata"`
-	Parsed   map[string]string `json:"parsed"`
+	Metadata  json.RawMessage `json:"structuredMetadata"`
+	Parsed    json.RawMessage `json:"parsed"`
 
 	Warning string `json:"warning"`
 	Reached int64  `json:"reached,string"`
@@ -117,7 +122,6 @@ func (e *Export) Read(n int) ([]Entry, error) {
 	defer stop()
 
 	var entries []Entry
-	streams := map[string]map[string]string{}
 	for e.summary == nil {
 		// The caller does not come back after the last entry that it has asked for, and would miss the final status.
 		atLimit := e.request.Limit > 0 && e.entries == e.request.Limit
@@ -134,12 +138,9 @@ func (e *Export) Read(n int) ([]Entry, error) {
 			}
 			continue
 		}
-		entry, err := record.entry(streams)
+		entry, err := e.entry(record)
 		if err != nil {
 			return nil, err
-		}
-		if !e.request.Categorize {
-			entry = entry.Uncategorized()
 		}
 		entries = append(entries, entry)
 		e.entries++
@@ -158,16 +159,39 @@ func (e *Export) next() (*exportRecord, error) {
 	return nil, e.client.unreachable(errCutShort)
 }
 
-// entry returns the record's entry. streams has the labels that were decoded before, by their JSON.
-func (r *exportRecord) entry(streams map[string]map[string]string) (Entry, error) {
-	labels, known := streams[string(r.Labels)]
-	if !known && len(r.Labels) > 0 {
-		if err := json.Unmarshal(r.Labels, &labels); err != nil {
-			return Entry{}, fmt.Errorf("cannot read the labels of an exported entry: %w", err)
+func (e *Export) entry(r *exportRecord) (Entry, error) {
+	labels, known := e.known[string(r.Labels)]
+	if !known {
+		if err := decodeLabels(r.Labels, &labels); err != nil {
+			return Entry{}, err
 		}
-		streams[string(r.Labels)] = labels
+		if e.known == nil || e.knownBytes > maxKnownLabels {
+			e.known, e.knownBytes = map[string]map[string]string{}, 0
+		}
+		e.known[string(r.Labels)] = labels
+		e.knownBytes += len(r.Labels)
 	}
-	return Entry{Timestamp: *r.Timestamp, Labels: labels, Line: r.Line, Metadata: r.Metadata, Parsed: r.Parsed}, nil
+	if e.request.LinesOnly {
+		return Entry{Timestamp: *r.Timestamp, Labels: labels, Line: r.Line}, nil
+	}
+
+	entry := Entry{Timestamp: *r.Timestamp, Labels: labels, Line: r.Line}
+	err := errors.Join(decodeLabels(r.Metadata, &entry.Metadata), decodeLabels(r.Parsed, &entry.Parsed))
+	if !e.request.Categorize {
+		entry = entry.Uncategorized()
+	}
+	return entry, err
+}
+
+// decodeLabels decodes a member of a record that may be absent.
+func decodeLabels(text json.RawMessage, into *map[string]string) error {
+	if len(text) == 0 {
+		return nil
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return fmt.Errorf("cannot read the labels of an exported entry: %w", err)
+	}
+	return nil
 }
 
 // note handles a record that is no entry. A newer store may send further kinds, which are ignored.
