@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -265,6 +266,7 @@ func (j *job) copyChunks(ctx context.Context, missing []uncopied, spare float64,
 	}
 	defer j.memory.Release(maxBundle)
 	chunks := make([]*skipstore.TinyChunk, len(missing))
+	var warn sync.Once
 	group, reading := errgroup.WithContext(ctx)
 	for i, c := range missing {
 		if j.builds.Acquire(reading, 1) != nil {
@@ -276,6 +278,7 @@ func (j *job) copyChunks(ctx context.Context, missing []uncopied, spare float64,
 			chunks[i] = cmp.Or(read, &skipstore.TinyChunk{Ref: c.ref})
 			chunks[i].Unfiltered = !c.Filtered
 			if isUnreadable(err) {
+				warn.Do(func() { j.Logger.Warn("tiny chunk unreadable, run logstore check to find all", "err", err) })
 				return nil
 			}
 			return err
