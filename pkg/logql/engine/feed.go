@@ -39,9 +39,7 @@ type opened struct {
 	stream *stream
 	// next is the first timestamp of the stream's next chunk; the largest one if none may share a timestamp with those
 	// up to this one.
-	next int64
-	// alone is set if no other chunk of the stream overlaps this one.
-	alone  bool
+	next   int64
 	ticket blockplan.Ticket
 	// done is nil if nothing had to be fetched.
 	done chan struct{}
@@ -139,9 +137,9 @@ func (f *feed) openStretch(ctx context.Context, pool *workerPool, st *stream, ch
 		chunks = f.q.excludeChunks(f.planner, st, chunks)
 	}
 
-	shared, alone := blockplan.SharedBy(chunks), apart(chunks)
+	shared := blockplan.SharedBy(chunks)
 	for i := range chunks {
-		o := &opened{stream: st, next: math.MaxInt64, alone: alone}
+		o := &opened{stream: st, next: math.MaxInt64}
 		if i+1 < len(chunks) {
 			o.next = chunks[i+1].First
 		}
@@ -171,7 +169,7 @@ func (f *feed) begin(
 	var planned bool
 	if o.plan, planned = f.planner.Cached(o.stream.labels, c, shared); planned {
 		unread := blockplan.FetchBytes(o.plan.Steps)
-		if unread > 0 && o.alone && workersCanRead(&o.plan) {
+		if unread > 0 && workersCanRead(&o.plan) {
 			readByWorkers.Taken(1)
 			unread = 0
 		}
@@ -196,21 +194,16 @@ func (f *feed) begin(
 	return nil
 }
 
-// workersCanRead reports whether the blocks that a plan needs are in memory, and need no merge. The workers then read
-// them. For the few lines of a slow stream, a fetch in another goroutine costs more than their evaluation.
+// workersCanRead reports whether the blocks that a plan needs are in memory. The workers then read them. For the few
+// lines of a slow stream, a fetch in another goroutine costs more than their evaluation.
 func workersCanRead(plan *blockplan.Plan) bool {
-	index, ok := plan.Index.(logql.ResidentIndex)
-	if !ok {
-		return false
-	}
-	for i := range plan.Steps {
-		s := &plan.Steps[i]
-		mayOverlap := i > 0 && s.First <= plan.Steps[i-1].Last
-		if mayOverlap || (s.Unread() && !index.Resident(s.Number)) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(plan.Steps, func(s blockplan.Step) bool { return s.Unread() && !isResident(&s) })
+}
+
+// isResident reports whether the block of a step has been read, or can be without waiting.
+func isResident(s *blockplan.Step) bool {
+	index, ok := s.Index.(logql.ResidentIndex)
+	return s.Block != nil || (ok && index.Resident(s.Number))
 }
 
 // fetch plans a chunk unless begin has done so, and fetches the blocks that the plan needs.
@@ -279,7 +272,7 @@ func (f *feed) await(ctx context.Context, o *opened) error {
 // emit passes a task on to the workers, when all blocks that it needs are in memory.
 func (f *feed) emit(ctx context.Context, t task) error {
 	if t.tangled() {
-		if slices.ContainsFunc(t.blocks, func(s blockplan.Step) bool { return s.Block == nil || s.Columns != nil }) {
+		if slices.ContainsFunc(t.blocks, func(s blockplan.Step) bool { return !isResident(&s) || s.Columns != nil }) {
 			return f.untangleLater(ctx, t)
 		}
 		t.blocks = f.planner.Untangle(nil, t.stream.labels, t.blocks, t.low, t.high)

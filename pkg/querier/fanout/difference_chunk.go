@@ -81,6 +81,12 @@ func (*difference) Sum(int) (sum uint32, length int, ok bool) { return 0, 0, fal
 // Texts implements logql.BlockIndex.
 func (d *difference) Texts() int { return (&chunk.Chunk{Blocks: d.blocks}).Texts() }
 
+// Resident implements logql.ResidentIndex.
+func (*difference) Resident(int) bool { return true }
+
+// Release implements logql.ResidentIndex. Read makes no copies.
+func (*difference) Release(int, *chunk.Block) {}
+
 // Read implements logql.BlockIndex.
 func (d *difference) Read(_ context.Context, blocks []int, _ logql.ReadOptions) (*chunk.Chunk, error) {
 	c := &chunk.Chunk{Blocks: make([]chunk.Block, len(blocks)), Sequence: d.sequence}
