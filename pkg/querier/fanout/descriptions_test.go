@@ -33,6 +33,8 @@ type earlierChunk struct{ *memoryChunk }
 
 func (p earlierChunk) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) { return p, nil }
 
+func (earlierChunk) Digest() logql.Digest { return logql.Digest{} }
+
 func (p earlierChunk) ID(i int) chunk.BlockID {
 	id := p.memoryChunk.ID(i)
 	id.SymbolSum = 0

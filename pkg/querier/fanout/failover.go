@@ -8,6 +8,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/digest"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
 	"logstore/pkg/model"
 )
 
@@ -24,7 +25,7 @@ func (p *peerChunk) otherCopies(ctx context.Context, first, last int64, failure 
 		if from, through := other.Bounds(); other.member == p.member || from > last || through < first {
 			continue
 		}
-		c, err := other.fetch(ctx, wanted)
+		c, err := other.fetch(ctx, func(x logql.ReplicaIndex) []int { return logql.OverlappingBlocks(x, wanted) })
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
@@ -47,7 +48,8 @@ func (p *peerChunk) otherCopies(ctx context.Context, first, last int64, failure 
 
 // equals reports whether another copy is known to have the same entries.
 func (p *peerChunk) equals(other *peerChunk) bool {
-	return slices.Contains(p.sameKey, other) || p.remote.Digest() == other.remote.Digest()
+	sameDigest := p.group() != 0 && p.remote.Digest() == other.remote.Digest()
+	return sameDigest || slices.Contains(p.sameKey, other)
 }
 
 // openElsewhere is Open for a chunk whose peer has failed.
@@ -91,7 +93,8 @@ func replacementOf(lost *skipindex.Block, others *chunk.Chunk) (chunk.Block, err
 		Version:   chunk.Version4,
 		Keep:      func(ts int64, _ []byte, _ []model.Pair) bool { return lost.Touches(ts, ts) },
 	}
-	builder, err := chunk.Merge(opts, &chunk.Chunk{Blocks: blocksOverlapping(others.Blocks, lost.MinTime, lost.MaxTime)})
+	overlapping := blocksOverlapping(others.Blocks, lost.MinTime, lost.MaxTime)
+	builder, err := chunk.Merge(opts, &chunk.Chunk{Blocks: overlapping})
 	switch {
 	case err != nil:
 		return chunk.Block{}, err

@@ -102,6 +102,7 @@ func (c *comparison) reduce(ctx context.Context, streams []logql.Stream) ([]logq
 }
 
 func (c *comparison) compareStream(chunks []logql.LazyChunk) {
+	linkUnsliced(chunks)
 	var peers []*peerChunk
 	for _, lazy := range chunks {
 		if p, ok := lazy.(*peerChunk); ok && p.group() != 0 {
