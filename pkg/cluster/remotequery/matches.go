@@ -75,19 +75,19 @@ type matchFinder struct {
 	interval model.Interval
 }
 
-// newMatchFinder returns nil if the selection has no valid stages.
-func newMatchFinder(sel logql.Selection) *matchFinder {
-	if len(sel.Stages) == 0 {
+// newMatchFinder returns nil if there are no valid stages.
+func newMatchFinder(stages []syntax.Stage, interval model.Interval) *matchFinder {
+	if len(stages) == 0 {
 		return nil
 	}
-	pipe, err := pipeline.Build(sel.Stages)
+	pipe, err := pipeline.Build(stages)
 	if err != nil {
 		return nil
 	}
 	return &matchFinder{
 		pipe:     pipe,
-		planner:  blockplan.New(blockplan.Needs{First: sel.Interval.Start, Last: sel.Interval.End - 1, Pipeline: pipe}),
-		interval: sel.Interval,
+		planner:  blockplan.New(blockplan.Needs{First: interval.Start, Last: interval.End - 1, Pipeline: pipe}),
+		interval: interval,
 	}
 }
 

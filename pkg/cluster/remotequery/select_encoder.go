@@ -37,8 +37,8 @@ type selectEncoder struct {
 	identify bool
 	// symbolSums is set if the caller can read IDs that cover the texts of metadata.
 	symbolSums bool
-	// finder is nil if the caller has sent no filters.
-	finder *matchFinder
+	// finder returns nil if the caller has sent no filters. Replicas that agree never compile them.
+	finder func() *matchFinder
 	// withSlices is set if the caller gets the slices of each chunk that overlap the interval.
 	withSlices bool
 	interval   model.Interval
@@ -62,7 +62,7 @@ func (e *selectEncoder) stream(s *logql.Stream) error {
 			count++
 		}
 	}
-	if count == 0 && e.finder != nil {
+	if count == 0 && e.finder() != nil {
 		return e.ctx.Err()
 	}
 	if len(e.b) == 0 {
@@ -87,8 +87,8 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 		e.slices(group, sliced)
 		return nil
 	}
-	if e.finder != nil && e.inline <= inlineTotal {
-		if matches := e.finder.find(e.ctx, stream, p); matches != nil {
+	if e.finder() != nil && e.inline <= inlineTotal {
+		if matches := e.finder().find(e.ctx, stream, p); matches != nil {
 			// A key is sent even without matches, so that the caller does not search the chunk in the bucket.
 			if len(matches.Blocks) == 0 && p.Key() == "" {
 				return nil

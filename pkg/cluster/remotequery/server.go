@@ -3,6 +3,7 @@ package remotequery
 import (
 	"context"
 	"encoding/binary"
+	"sync"
 
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
@@ -56,8 +57,9 @@ func Serve(s *rpc.Server, src Source) {
 func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, send func([]byte) error) error {
 	d := newDecoder(req)
 	sel := d.selection()
+	var filters string
 	if name != selectName && name != selectBlocks {
-		sel.Stages, sel.Share = filterStages(d.Text()), ReadShare(&d.Buf)
+		filters, sel.Share = d.Text(), ReadShare(&d.Buf)
 	}
 	var held digestSet
 	switch name {
@@ -69,6 +71,7 @@ func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, sen
 	if err := d.end(); err != nil {
 		return err
 	}
+	newFinder := func() *matchFinder { return newMatchFinder(filterStages(filters), sel.Interval) }
 	return h.sendSelection(ctx, sel, &selectEncoder{
 		held:       held,
 		ctx:        h.enter(ctx),
@@ -77,7 +80,7 @@ func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, sen
 		symbolSums: name == selectReplica || name == selectSlices,
 		withSlices: name == selectSlices,
 		interval:   sel.Interval,
-		finder:     newMatchFinder(sel),
+		finder:     sync.OnceValue(newFinder),
 	})
 }
 

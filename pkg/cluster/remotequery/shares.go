@@ -104,7 +104,9 @@ func ReadShare(d *decbuf.Buf) *logql.Share {
 		return nil
 	}
 	share := &logql.Share{Rest: kind == shareRest}
-	for range d.Count(4) {
+	count := d.Count(4)
+	share.Hashes = slices.Grow(share.Hashes, count)
+	for range count {
 		share.Hashes = append(share.Hashes, d.Le32())
 	}
 	if !slices.IsSorted(share.Hashes) {
