@@ -172,6 +172,7 @@ func (d *drawer) largeBlocks() {
 	ask()
 	d.askMoved(tenant)
 	d.askInShares(tenant)
+	d.divergedReplicas(tenant)
 }
 
 // pushContent pushes a full batch into a minute of the shop's window.
