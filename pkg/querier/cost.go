@@ -129,7 +129,7 @@ func (r *request) countChunks(
 			first, last := p.Bounds()
 			part := share(first, last, sel.Interval)
 			count.chunks += part
-			if sized, ok := p.(interface{ Size() int }); ok {
+			if sized, ok := p.(logql.SizedChunk); ok {
 				count.most += part * float64(sized.Size())
 			} else {
 				count.most = math.Inf(1)

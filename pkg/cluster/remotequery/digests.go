@@ -20,6 +20,9 @@ const (
 	// Beyond that, matches or compressed blocks cost less than slices.
 	fewBytes  = 1 << 10
 	manyBytes = 256 << 10
+	// lackingTotal bounds what the caller lacks of all such streams of a selection, because it keeps these entries in
+	// memory. After a restart it may lack much of each.
+	lackingTotal = 8 << 20
 )
 
 func digestOf(c logql.LazyChunk) logql.Digest {
@@ -96,13 +99,18 @@ func (d *decoder) digests() digestSet {
 	return set
 }
 
-// holdsMost reports whether the caller holds most of a group, which may be nil.
-func (s digestSet) holdsMost(group *logql.Digest) bool {
-	if group == nil {
-		return false
+// mostlyHeld keeps the groups that the caller holds for the most part, and takes what it lacks of them from some room.
+func (s digestSet) mostlyHeld(groups []logql.Digest, room *int) []logql.Digest {
+	kept := groups[:0]
+	for _, group := range groups {
+		held, ok := s[group.Group]
+		lacking := max(0, group.Bytes-held.bytes)
+		if ok && lacking <= min(held.bytes+fewBytes, manyBytes, *room) {
+			kept = append(kept, group)
+			*room -= lacking
+		}
 	}
-	held, ok := s[group.Group]
-	return ok && group.Bytes-held.bytes <= min(held.bytes+fewBytes, manyBytes)
+	return kept
 }
 
 // selectOthers is src.Select without the chunks that the caller has, and the streams that are left without a chunk.

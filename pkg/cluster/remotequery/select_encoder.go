@@ -22,11 +22,6 @@ const (
 	selectMessage = 256 << 10
 )
 
-// sizedChunk is a LazyChunk with an estimate of the bytes that Open returns.
-type sizedChunk interface {
-	Size() int
-}
-
 // selectEncoder gathers streams into messages.
 type selectEncoder struct {
 	ctx  context.Context
@@ -44,14 +39,17 @@ type selectEncoder struct {
 	interval   model.Interval
 
 	b      []byte
-	chunks []byte         // of the current stream
-	groups []logql.Digest // of the current stream
+	chunks []byte // of the current stream
 	inline int
 	later  []heldChunk
+	// mostlyHeld has the groups of the current stream that are sent as slices. lackingRoom is the rest of lackingTotal.
+	mostlyHeld  []logql.Digest
+	lackingRoom int
 }
 
 func (e *selectEncoder) stream(s *logql.Stream) error {
-	e.chunks, e.groups = e.chunks[:0], appendGroups(e.groups[:0], s.Chunks)
+	e.chunks = e.chunks[:0]
+	e.mostlyHeld = e.held.mostlyHeld(appendGroups(e.mostlyHeld[:0], s.Chunks), &e.lackingRoom)
 	count := 0
 	for _, p := range s.Chunks {
 		before := len(e.chunks)
@@ -81,7 +79,7 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 		e.chunks = appendRef(append(e.chunks, chunkRef), ref)
 		return nil
 	}
-	if e.held.holdsMost(findGroup(e.groups, digestOf(p).Group)) {
+	if findGroup(e.mostlyHeld, digestOf(p).Group) != nil {
 		group, sliced := e.slicesOf(p)
 		e.hold(heldChunk{LazyChunk: p})
 		e.slices(group, sliced)
@@ -105,7 +103,7 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 
 // blocks appends a small chunk with its entries, and another one with the IDs of its blocks.
 func (e *selectEncoder) blocks(p logql.LazyChunk) error {
-	if sized, ok := p.(sizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal {
+	if sized, ok := p.(logql.SizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal {
 		held := heldChunk{LazyChunk: p}
 		if r, ok := p.(logql.ReplicaChunk); ok && e.identify {
 			held.index, _ = r.ReplicaIndex(e.ctx) // opening the chunk returns the error again

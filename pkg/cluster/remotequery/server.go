@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"sync"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 )
@@ -73,14 +74,15 @@ func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, sen
 	}
 	newFinder := func() *matchFinder { return newMatchFinder(filterStages(filters), sel.Interval) }
 	return h.sendSelection(ctx, sel, &selectEncoder{
-		held:       held,
-		ctx:        h.enter(ctx),
-		send:       send,
-		identify:   name != selectName,
-		symbolSums: name == selectReplica || name == selectSlices,
-		withSlices: name == selectSlices,
-		interval:   sel.Interval,
-		finder:     sync.OnceValue(newFinder),
+		lackingRoom: int(membudget.Scaled(lackingTotal)),
+		held:        held,
+		ctx:         h.enter(ctx),
+		send:        send,
+		identify:    name != selectName,
+		symbolSums:  name == selectReplica || name == selectSlices,
+		withSlices:  name == selectSlices,
+		interval:    sel.Interval,
+		finder:      sync.OnceValue(newFinder),
 	})
 }
 

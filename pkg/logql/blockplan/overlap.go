@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 )
 
@@ -22,12 +23,12 @@ type Shared []interval
 type interval struct{ first, last int64 }
 
 // SharedBy returns where stored chunks, which are ordered by their first timestamps, overlap by more than their
-// rounding. The bounds of other chunks say little: they may have only the few entries in which replicas differ.
+// rounding. The bounds of a chunk in memory say little: it may have only the few entries in which replicas differ.
 func SharedBy(chunks []Chunk) (shared Shared) {
 	end := int64(math.MinInt64)
 	for i := range chunks {
 		c := &chunks[i]
-		if _, stored := c.Ref(); !stored && c.Mask() == nil {
+		if _, inMemory := c.LazyChunk.(logql.SizedChunk); inMemory {
 			continue
 		}
 		first, last := c.First+rounding, c.Last-rounding

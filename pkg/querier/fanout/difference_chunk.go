@@ -118,7 +118,7 @@ func (c *differenceChunk) Key() string { return c.whole.Key() }
 // Bounds implements logql.LazyChunk.
 func (c *differenceChunk) Bounds() (first, last int64) { return c.whole.Bounds() }
 
-// Size returns the approximate size of the entries in bytes.
+// Size implements logql.SizedChunk.
 func (c *differenceChunk) Size() int { return (&chunk.Chunk{Blocks: c.difference.blocks}).Bytes() }
 
 // Open implements logql.LazyChunk.

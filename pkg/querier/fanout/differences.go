@@ -15,7 +15,7 @@ import (
 
 const (
 	// differencesBytes bounds the memory of cached differences, and keyBytes is the size of an empty one.
-	differencesBytes = 32 << 20
+	differencesBytes = 64 << 20
 	keyBytes         = 160
 )
 
@@ -152,7 +152,7 @@ func (c *comparison) resolvePending(ctx context.Context) error {
 	for _, g := range c.pending {
 		memory += c.subtract(ctx, g)
 	}
-	c.pending, c.pendingBytes = nil, 0
+	c.pending, c.pendingBytes, c.room = nil, 0, c.room-memory
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

@@ -237,7 +237,7 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 	for _, member := range slices.Sorted(maps.Keys(byMember)) {
 		lists = append(lists, byMember[member])
 	}
-	replicas := &comparison{differences: m.differences, tenant: id}
+	replicas := &comparison{differences: m.differences, tenant: id, room: membudget.Scaled(differencesBytes)}
 	return replicas.reduce(ctx, joinStreams(lists))
 }
 

@@ -75,6 +75,9 @@ func (p *peerChunk) Key() string { return p.remote.Key() }
 // Bounds implements logql.LazyChunk.
 func (p *peerChunk) Bounds() (first, last int64) { return p.remote.Bounds() }
 
+// Size implements logql.SizedChunk.
+func (p *peerChunk) Size() int { return p.remote.Digest().Bytes }
+
 // Open implements logql.LazyChunk.
 func (p *peerChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 	c, err := p.fetch(ctx, func(index logql.ReplicaIndex) []int { return p.wantedBlocks(ctx, index) })

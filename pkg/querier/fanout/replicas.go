@@ -71,6 +71,8 @@ type comparison struct {
 	// pending has the groups with differences that are not cached, and pendingBytes the size of their slices.
 	pending      []*differingGroup
 	pendingBytes int
+	// room is the memory for further differences. More would not fit into the cache.
+	room int64
 }
 
 // reduce removes from the streams of all members what several of them hold.
@@ -149,7 +151,7 @@ func (c *comparison) compareGroup(all []logql.LazyChunk, peers []*peerChunk) {
 		for i, p := range rest[:n] {
 			equalSlices.Taken(len(copies[i]) - len(wanted[i]))
 			p.wanted, p.replicas = wanted[i], peers
-			if _, bytes := p.wanted.Total(); bytes <= maxDiffering && remotequery.OffersSlices(p.remote) {
+			if _, bytes := p.wanted.Total(); bytes <= maxDiffering && c.room > 0 && remotequery.OffersSlices(p.remote) {
 				c.lookUp(g, p)
 			}
 			copies[i] = certainSlices(p.remote, first, last)
