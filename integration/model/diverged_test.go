@@ -2,8 +2,6 @@
 
 package model
 
-import "fmt"
-
 // divergedReplicas asks each member while one lacks a minute of lines, and again when it has stored chunks that its
 // peers go on with.
 func (d *drawer) divergedReplicas(tenant string) {
@@ -17,16 +15,13 @@ func (d *drawer) divergedReplicas(tenant string) {
 		d.add(Op{Kind: opStart, Members: member}, Op{Kind: opSettle})
 	}
 	ask := func() {
-		const streams = "source=~`logfmt|json|text|pods`"
+		const streams = "{source=~`logfmt|json|text|pods`}"
+		// No results cache answers such an instant query.
+		count := "sum by (source) (count_over_time(" + streams + " [20m]))"
 		for _, m := range d.all() {
-			for round := range 2 {
-				// Each query has another selector, so that no results cache answers it.
-				const count = "sum by (source) (count_over_time({%s, app!=`%d.%d`} [20m]))"
-				q := &Query{Kind: kindInstant, Tenant: tenant, Window: shopWindow}
-				q.Text = fmt.Sprintf(count, streams, m, round)
-				d.add(Op{Kind: opAsk, Members: []int{m}, Query: q, N: 1})
-			}
-			d.askShop([]int{m}, tenant, "{"+streams+"} |= `refused`")
+			q := &Query{Kind: kindInstant, Tenant: tenant, Window: shopWindow, Text: count}
+			d.add(Op{Kind: opAsk, Members: []int{m}, Query: q, N: 2})
+			d.askShop([]int{m}, tenant, streams+" |= `refused`")
 		}
 	}
 

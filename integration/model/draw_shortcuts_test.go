@@ -171,8 +171,8 @@ func (d *drawer) largeBlocks() {
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval})
 	ask()
 	d.askMoved(tenant)
+	d.divergedReplicas(tenant) // The reader, which holds no replica, does not run yet.
 	d.askInShares(tenant)
-	d.divergedReplicas(tenant)
 }
 
 // pushContent pushes a full batch into a minute of the shop's window.
