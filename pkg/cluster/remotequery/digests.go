@@ -3,6 +3,7 @@ package remotequery
 import (
 	"context"
 	"encoding/binary"
+	"math"
 	"slices"
 
 	"logstore/internal/shortcut"
@@ -32,21 +33,30 @@ func digestOf(c logql.LazyChunk) logql.Digest {
 	return logql.Digest{}
 }
 
+// groupDigest is the digest of all chunks of a group, with their bounds.
+type groupDigest struct {
+	logql.Digest
+	first int64
+	last  int64
+}
+
 // appendGroups appends one digest for each group among the chunks of a stream to an empty list.
-func appendGroups(groups []logql.Digest, chunks []logql.LazyChunk) []logql.Digest {
+func appendGroups(groups []groupDigest, chunks []logql.LazyChunk) []groupDigest {
 	for _, c := range chunks {
 		d := digestOf(c)
+		first, last := c.Bounds()
 		if total := findGroup(groups, d.Group); total != nil {
 			total.Sum += d.Sum
 			total.Bytes += d.Bytes
+			total.first, total.last = min(total.first, first), max(total.last, last)
 		} else if d.Group != 0 {
-			groups = append(groups, d)
+			groups = append(groups, groupDigest{Digest: d, first: first, last: last})
 		}
 	}
 	return groups
 }
 
-func findGroup(groups []logql.Digest, group uint64) *logql.Digest {
+func findGroup(groups []groupDigest, group uint64) *groupDigest {
 	for i := range groups {
 		if groups[i].Group == group {
 			return &groups[i]
@@ -59,29 +69,38 @@ func findGroup(groups []logql.Digest, group uint64) *logql.Digest {
 type Digests []byte
 
 // digestBytes is the size of an encoded digest.
-const digestBytes = 8 + 8 + 4
+const digestBytes = 8 + 8 + 3*4
 
 // DigestsOf returns the digests of some streams.
 func DigestsOf(streams []logql.Stream) Digests {
 	b := make(Digests, 0, digestBytes*len(streams))
-	var groups []logql.Digest
+	var groups []groupDigest
 	for i := range streams {
 		groups = appendGroups(groups[:0], streams[i].Chunks)
 		for _, d := range groups {
 			b = binary.LittleEndian.AppendUint64(b, d.Group)
 			b = binary.LittleEndian.AppendUint64(b, d.Sum)
-			b = binary.LittleEndian.AppendUint32(b, uint32(min(d.Bytes, 1<<31-1)))
+			b = binary.LittleEndian.AppendUint32(b, uint32(min(d.Bytes, math.MaxInt32)))
+			b = binary.LittleEndian.AppendUint32(b, uint32(d.first>>32))
+			b = binary.LittleEndian.AppendUint32(b, uint32(d.last>>32))
 		}
 	}
 	return b
 }
 
 // digestSet has the digests that a caller has sent, by their groups.
-type digestSet map[uint64]heldDigest
+type digestSet map[uint64]*heldDigest
 
-type heldDigest struct {
-	sum   uint64
-	bytes int
+// heldDigest is an encoded digest. Of most of them only the sum is read.
+type heldDigest [digestBytes]byte
+
+func (h *heldDigest) sum() uint64 { return binary.LittleEndian.Uint64(h[8:]) }
+
+func (h *heldDigest) bytes() int { return int(binary.LittleEndian.Uint32(h[16:])) }
+
+func (h *heldDigest) bounds() (first, last int64) {
+	first, last = int64(binary.LittleEndian.Uint32(h[20:])), int64(binary.LittleEndian.Uint32(h[24:]))
+	return first << 32, last<<32 | math.MaxUint32
 }
 
 func (d *decoder) digests() digestSet {
@@ -92,25 +111,43 @@ func (d *decoder) digests() digestSet {
 	}
 	set := make(digestSet, len(encoded)/digestBytes)
 	for b := range slices.Chunk(encoded, digestBytes) {
-		held := heldDigest{sum: binary.LittleEndian.Uint64(b[8:]), bytes: int(binary.LittleEndian.Uint32(b[16:]))}
-		set[binary.LittleEndian.Uint64(b)] = held
+		set[binary.LittleEndian.Uint64(b)] = (*heldDigest)(b)
 	}
 	delete(set, 0)
 	return set
 }
 
-// mostlyHeld keeps the groups that the caller holds for the most part, and takes what it lacks of them from some room.
-func (s digestSet) mostlyHeld(groups []logql.Digest, room *int) []logql.Digest {
-	kept := groups[:0]
+// findMostlyHeld finds the groups of a stream that the caller holds for the most part.
+func (e *selectEncoder) findMostlyHeld(chunks []logql.LazyChunk) {
+	groups := appendGroups(e.mostlyHeld[:0], chunks)
+	e.mostlyHeld = groups[:0]
 	for _, group := range groups {
-		held, ok := s[group.Group]
-		lacking := max(0, group.Bytes-held.bytes)
-		if ok && lacking <= min(held.bytes+fewBytes, manyBytes, *room) {
-			kept = append(kept, group)
-			*room -= lacking
+		held := e.held[group.Group]
+		if held == nil {
+			continue
+		}
+		// The caller may hold as many bytes of another time, if the stream has moved on the ring.
+		common := min(held.bytes(), e.bytesWithin(chunks, group, held))
+		if lacking := max(0, group.Bytes-common); lacking <= min(held.bytes()+fewBytes, manyBytes, e.lackingRoom) {
+			e.mostlyHeld = append(e.mostlyHeld, group)
+			e.lackingRoom -= lacking
 		}
 	}
-	return kept
+}
+
+// bytesWithin returns the size of the selected slices of a group that overlap the bounds of the caller's copy.
+func (e *selectEncoder) bytesWithin(chunks []logql.LazyChunk, group groupDigest, held *heldDigest) (total int) {
+	first, last := held.bounds()
+	if first <= group.first && group.last <= last {
+		return group.Bytes
+	}
+	for _, c := range chunks {
+		if of, sliced := e.slicesOf(c); of == group.Group {
+			_, bytes := sliced.Overlapping(first, last).Total()
+			total += bytes
+		}
+	}
+	return total
 }
 
 // selectOthers is src.Select without the chunks that the caller has, and the streams that are left without a chunk.
@@ -121,7 +158,7 @@ func (s digestSet) selectOthers(ctx context.Context, src logql.Queryable, sel lo
 	agreed := 0
 	sel.Held = func(d logql.Digest) bool {
 		held, ok := s[d.Group]
-		if !ok || held.sum != d.Sum {
+		if !ok || held.sum() != d.Sum {
 			return false
 		}
 		agreed++
@@ -133,10 +170,10 @@ func (s digestSet) selectOthers(ctx context.Context, src logql.Queryable, sel lo
 	}
 
 	// The source need not have left out all of them.
-	var groups []logql.Digest
+	var groups []groupDigest
 	isHeld := func(c logql.LazyChunk) bool {
 		group := findGroup(groups, digestOf(c).Group)
-		return group != nil && sel.Held(*group)
+		return group != nil && sel.Held(group.Digest)
 	}
 	left := streams[:0]
 	for _, stream := range streams {

@@ -43,13 +43,13 @@ type selectEncoder struct {
 	inline int
 	later  []heldChunk
 	// mostlyHeld has the groups of the current stream that are sent as slices. lackingRoom is the rest of lackingTotal.
-	mostlyHeld  []logql.Digest
+	mostlyHeld  []groupDigest
 	lackingRoom int
 }
 
 func (e *selectEncoder) stream(s *logql.Stream) error {
 	e.chunks = e.chunks[:0]
-	e.mostlyHeld = e.held.mostlyHeld(appendGroups(e.mostlyHeld[:0], s.Chunks), &e.lackingRoom)
+	e.findMostlyHeld(s.Chunks)
 	count := 0
 	for _, p := range s.Chunks {
 		before := len(e.chunks)
