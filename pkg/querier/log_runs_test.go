@@ -1,11 +1,14 @@
 package querier_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -29,5 +32,32 @@ func TestLastHourIsOneRun(t *testing.T) {
 			require.Empty(t, sameValue(f.plain(t, p), res.Value))
 			require.Equal(t, runs, res.Stats.Subqueries, "%s, direction %v", length, direction)
 		}
+	}
+}
+
+func TestLastHourPassesTheLimitsThatItsSplitsPass(t *testing.T) {
+	refusals := []error{engine.ErrMaxChunks, engine.ErrCardinality, engine.ErrMaxMemory, engine.ErrMaxBytesRead}
+	for _, refusal := range refusals {
+		f := newFront(t, nil)
+		f.now = f.now.Truncate(time.Hour).Add(30 * time.Minute)
+		for ago := time.Minute; ago < time.Hour; ago += 5 * time.Minute {
+			f.add("a", f.now.Add(-ago).UnixNano(), "line")
+		}
+		longest := 40 * time.Minute
+		f.use(t, nil, &beforeSelect{Queryable: f.src, do: func(_ context.Context, sel logql.Selection) error {
+			if sel.Interval.End-sel.Interval.Start > int64(longest) {
+				return engine.NamedError(engine.ErrorName(refusal), "refused")
+			}
+			return nil
+		}})
+		expr, err := syntax.Parse(`{app="a"}`)
+		require.NoError(t, err)
+		p := difftest.Params{Text: expr.String(), Expr: expr, Limit: 100}
+		p.Start, p.End = f.now.Add(-time.Hour).UnixNano(), f.now.UnixNano()
+		require.Empty(t, sameValue(f.plain(t, p), f.query(t, p).Value))
+
+		longest = time.Minute
+		_, err = f.q.Query(ofTenant(t), p.Request())
+		require.ErrorIs(t, err, refusal)
 	}
 }

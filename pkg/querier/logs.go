@@ -65,7 +65,12 @@ type logRun struct {
 
 func (l *logRun) result(interval int64) (engine.Result, error) {
 	var warnings []string
-	for size := firstBatch(l.splits, interval); len(l.splits) > 0; {
+	if fitOneRun(l.splits, interval) {
+		if res, err := l.inOneRun(); exceededCostLimit(err) == "" {
+			return res, err
+		}
+	}
+	for size := 1; len(l.splits) > 0; {
 		batch, left, before := l.splits[:min(size, len(l.splits))], l.left, l.stats
 		parts := len(l.parts)
 		l.splits = l.splits[len(batch):]
@@ -92,6 +97,20 @@ func (l *logRun) result(interval int64) (engine.Result, error) {
 	}
 	streams := joinLogs(l.parts)
 	return engine.Result{Value: streams, Warnings: warnings}, nil
+}
+
+// inOneRun reads both splits at once. That may exceed a limit which they pass one after the other, so a failure gives
+// back what it has taken of the query's bytes and memory.
+func (l *logRun) inOneRun() (engine.Result, error) {
+	budget, memory := l.engine.Budget, l.engine.Memory
+	readBefore, heldBefore := budget.BytesRead(), memory.Held()
+	_, warnings, err := l.batch(l.splits)
+	if err != nil {
+		_ = budget.Read(readBefore-budget.BytesRead(), engine.Limits{}) // It fails only with a limit.
+		memory.Give(max(memory.Held()-heldBefore, 0))
+		return engine.Result{}, err
+	}
+	return engine.Result{Value: joinLogs(l.parts), Warnings: warnings}, nil
 }
 
 // batchOutcome is what the run of some splits has met.

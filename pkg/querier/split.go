@@ -102,15 +102,12 @@ func splitInterval(span model.Interval, length int64, d model.Direction) []timeS
 	return out
 }
 
-// firstBatch returns the number of splits in the first run of a log query. A range of about one split's length, such as
-// the last hour, nearly always lies in two splits. It is one run, because each run pays for all streams on all members.
-func firstBatch(splits []timeSplit, length int64) int {
+// fitOneRun reports whether a log query has two splits that together have about the length of one, as the last hour
+// nearly always has. One run is cheaper then, because each run pays for all streams on all members.
+func fitOneRun(splits []timeSplit, length int64) bool {
 	if len(splits) != 2 {
-		return 1
+		return false
 	}
 	total := splits[0].to - splits[0].from + splits[1].to - splits[1].from
-	if total-length > length/8 {
-		return 1
-	}
-	return 2
+	return total-length <= length/8
 }
