@@ -29,11 +29,19 @@ const loader = (times) => async (span, limit) => {
 
 const times = [0, 1, 2, 2, 2, 3, 4, 4, 5, 5, 5, 99];
 
-// exported returns the lines and warnings of a download. send turns the bytes of each export into a response's chunks.
-async function exported(t, direction, send, end = { status: 'complete' }) {
+// exported returns the lines and warnings of a download. send turns the bytes of each export into a response's chunks,
+// or is the status of a gateway without the route.
+async function exported(t, direction, send, end = { status: 'complete' }, pageLimit = 0) {
   let requests = 0;
   const mock = t.mock.method(globalThis, 'fetch', async (url) => {
-    const { entries } = await loader(times)(Object.fromEntries(new URLSearchParams(url.split('?')[1])));
+    const params = Object.fromEntries(new URLSearchParams(url.split('?')[1]));
+    const { entries } = await loader(times)(params, params.limit);
+    if (url.includes('query_range')) {
+      if (params.limit > pageLimit) return new Response('no such page', { status: 400 });
+      const result = [{ stream: {}, values: entries.map((e) => [e.ts, e.line]) }];
+      return Response.json({ data: { resultType: 'streams', result } });
+    }
+    if (typeof send === 'number') return new Response('<html>\n', { status: send });
     const lines = entries.map((e) => ({ timestamp: e.ts, line: `é${e.line}` }));
     const text = [{ reached: '0' }, { warning: 'early' }, ...lines, end].map((r) => `${JSON.stringify(r)}\n`).join('');
     return new Response(ReadableStream.from(send(Buffer.from(text), requests++)));
@@ -41,7 +49,9 @@ async function exported(t, direction, send, end = { status: 'complete' }) {
   const parts = [];
   try {
     const span = { start: '0', end: '100', direction };
-    for await (const part of allLines('{}', span, new AbortController().signal, 0)) parts.push(part);
+    for await (const part of allLines('{}', span, new AbortController().signal, pageLimit || 1, 0)) {
+      parts.push(part);
+    }
   } finally {
     mock.mock.restore();
   }
@@ -61,8 +71,21 @@ test('a download that may lack lines says so', async (t) => {
   const bytewise = (bytes, request) => (request ? [] : [...bytes].map((byte) => Uint8Array.of(byte)));
   const incomplete = { status: 'incomplete', warnings: ['late'] };
   assert.deepEqual(await exported(t, 'forward', bytewise, incomplete), [[...times.keys()], ['early', 'late']]);
-  await assert.rejects(exported(t, 'forward', bytewise, {}), /connection to the store broke/);
+  await assert.rejects(exported(t, 'forward', bytewise, {}), /no such page/);
   await assert.rejects(exported(t, 'forward', bytewise, { status: 'error', code: 422, error: 'stopped' }), /stopped/);
+});
+
+test('a download turns pages where no export gets further', async (t) => {
+  globalThis.dispatchEvent ??= () => true;
+  const all = [...times.keys()];
+  for (const status of [200, 400, 403, 404, 502]) {
+    assert.deepEqual(await exported(t, 'forward', status, {}, 4), [all, []]);
+    assert.deepEqual(await exported(t, 'backward', status, {}, 4), [all.toReversed(), []]);
+  }
+  const onlyOnce = (bytes, request) => (request ? [] : [bytes.subarray(0, 180)]);
+  assert.deepEqual(await exported(t, 'forward', onlyOnce, {}, 4), [all, ['early']]);
+  const [, warnings] = await exported(t, 'forward', 404, {}, 2);
+  assert.match(warnings[0], /some may be missing/);
 });
 
 test('lines of one timestamp keep the order of the answer', () => {

@@ -36,7 +36,7 @@ export function useDownload() {
     const redraw = setInterval(() => controller.signal.aborted || setJob({ ...state }), 250);
     try {
       const span = spanOf(shown.start, shown.end, shown.direction);
-      for await (const { entries, warnings } of allLines(shown.query, span, controller.signal)) {
+      for await (const { entries, warnings } of allLines(shown.query, span, controller.signal, shown.limit)) {
         parts.push(new Blob([rowsOf(form, entries, columns)]));
         state.lines += entries.length;
         state.warnings = [...new Set([...state.warnings, ...warnings])];

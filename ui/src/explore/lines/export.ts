@@ -1,6 +1,6 @@
 // All lines of a query, from the store's export.
-import { type Entry, LokiError, lineHeaders, request } from '../../api';
-import { from, type Span } from './pages';
+import { type Entry, LokiError, lineHeaders, queryRange, request } from '../../api';
+import { allPages, from, type Load, type Span } from './pages';
 
 // stopped is the status of a query that somebody has stopped in the store.
 const stopped = 422;
@@ -34,9 +34,10 @@ async function* readExport(response: Response) {
   }
 }
 
-// allLines yields all lines of a span, or throws. It resumes a broken export, which a gateway sends to another member,
-// and gives up after some attempts without new lines.
-export async function* allLines(query: string, whole: Span, signal: AbortSignal, pauseMs = 1000) {
+// allLines yields all lines of a span, or throws. It resumes a broken export, which a gateway sends to another member.
+// After some attempts without new lines it turns pages: the store or its gateway may lack the route, or only an export
+// may exceed a limit. allowed is a limit of lines that the store is known to accept.
+export async function* allLines(query: string, whole: Span, signal: AbortSignal, allowed: number, pauseMs = 1000) {
   let span = whole;
   for (let failures = 0; ; ) {
     try {
@@ -51,10 +52,13 @@ export async function* allLines(query: string, whole: Span, signal: AbortSignal,
       }
       return;
     } catch (error) {
-      const isFinal = signal.aborted || (error instanceof LokiError && (error.refused || error.status === stopped));
-      if (isFinal || failures === retries) throw error;
+      const status = error instanceof LokiError ? error.status : 500;
+      if (signal.aborted || status === stopped) throw error;
+      if (failures >= (status < 500 ? 1 : retries)) break;
       await new Promise((resume) => setTimeout(resume, failures * pauseMs));
       failures++;
     }
   }
+  const load: Load = (part, limit) => queryRange({ query, ...part, limit }, 'Source=ui', signal);
+  yield* allPages(load, span, allowed);
 }

@@ -1,5 +1,5 @@
-// Parts of a query's time, and the lines around an instant.
-import { type Entry, ns, type QueryAnswer } from '../../api';
+// More lines than one answer has: all lines of a query page by page, and the lines around one.
+import { type Entry, LokiError, ns, type QueryAnswer } from '../../api';
 
 // Span is a part of a query's time, in nanoseconds. It has its start and lacks its end.
 export interface Span {
@@ -31,6 +31,34 @@ export const from = (span: Span, ts: string): Span =>
 const beyond = (span: Span, ts: string): Span =>
   span.direction === 'backward' ? { ...span, end: ts } : { ...span, start: next(ts) };
 const isEmpty = (span: Span) => BigInt(span.start) >= BigInt(span.end);
+
+const pageSize = 5000;
+
+// allPages yields all lines of a span. A page may end within an instant, so the lines of its last instant are left to
+// the next page. allowed is a limit that the store is known to accept, for a store that rejects larger pages.
+export async function* allPages(load: Load, whole: Span, allowed: number) {
+  let limit = Math.max(pageSize, allowed);
+  for (let span = whole; !isEmpty(span); ) {
+    const { entries, warnings } = await load(span, limit).catch((error) => {
+      if (!(error instanceof LokiError) || error.status !== 400 || limit === allowed) throw error;
+      limit = allowed;
+      return load(span, limit);
+    });
+    if (entries.length < limit) {
+      yield { entries, warnings };
+      return;
+    }
+    const last = entries[entries.length - 1].ts;
+    if (entries[0].ts === last) {
+      const warning = `${limit} lines share one timestamp, which is the limit for one query: some may be missing.`;
+      yield { entries, warnings: [...warnings, warning] };
+      span = beyond(span, last);
+    } else {
+      yield { entries: entries.filter((entry) => entry.ts !== last), warnings };
+      span = from(span, last);
+    }
+  }
+}
 
 // linesAround returns the lines from an instant on, with up to `before` lines that precede it in the order of the
 // span. skipped and left say that there may be more lines ahead of the first and behind the last.
