@@ -103,6 +103,7 @@ func (r *Ring) newSegment(size int) (*Segment, error) {
 		}
 		r.account.Return(int64(fileSize))
 	}
+	r.reduced.Store(r.heapLimit)
 	size = max(size, min(r.SegmentSize(), int(r.heapLimit/heapSegments)))
 	if int64(size) > r.heapLimit {
 		return nil, err
@@ -119,6 +120,7 @@ func (r *Ring) newSegment(size int) (*Segment, error) {
 // replaces its own oldest files: they would otherwise never make room for new records.
 func (r *Ring) takeBlocks(bytes int64) bool {
 	if r.account.Take(bytes) {
+		r.reduced.Store(0)
 		return true
 	}
 	r.RLock()
@@ -127,6 +129,7 @@ func (r *Ring) takeBlocks(bytes int64) bool {
 	if inFiles < max(bytes, r.heapLimit) {
 		return false
 	}
+	r.reduced.Store(inFiles)
 	r.shrink(bytes)
 	return r.account.Take(bytes)
 }

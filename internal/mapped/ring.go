@@ -30,6 +30,8 @@ type Ring struct {
 	// heapLimit bounds the segments on the heap. account is nil without a budget of the disk.
 	heapLimit int64
 	account   *diskbudget.Account
+	// reduced replaces limit as the capacity if the disk had no room for the latest segment. Otherwise it is zero.
+	reduced atomic.Int64
 	// growing is held while a segment is created, and releasing while the files of evicted segments are freed.
 	growing   sync.Mutex
 	releasing sync.Mutex
@@ -111,6 +113,14 @@ func (r *Ring) unlockAndFree() {
 
 // Limit returns the maximum size of all segments in bytes.
 func (r *Ring) Limit() int64 { return r.limit }
+
+// Capacity returns about how many bytes the ring can hold now. That is less than Limit while the disk has no room.
+func (r *Ring) Capacity() int64 {
+	if reduced := r.reduced.Load(); reduced > 0 {
+		return min(reduced, r.limit)
+	}
+	return r.limit
+}
 
 // Bytes returns the size of all segments.
 func (r *Ring) Bytes() int64 {

@@ -57,7 +57,7 @@ type Chunk struct {
 func (c Chunk) memory(key *Key) int64 {
 	// The key has the labels once, and each result twice.
 	bytes := 4*int(unsafe.Sizeof(*key)) + (1+2*maxResults)*int(key.Stream.ByteSize()) + len(key.Mask)
-	bytes += len(c.Bounds)*int(unsafe.Sizeof(Bounds{}))
+	bytes += len(c.Bounds) * int(unsafe.Sizeof(Bounds{}))
 	for _, b := range c.Blocks {
 		bytes += int(unsafe.Sizeof(*b)) + len(b.sections)*int(unsafe.Sizeof(section{}))
 	}
@@ -243,7 +243,7 @@ func (v *View) Get(key *Key, span model.Interval) Chunk {
 func (v *View) Full() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.bytes >= v.cache.ring.Limit()/4*3 || v.memory >= membudget.ForClients(indexBytes)
+	return v.bytes >= v.cache.ring.Capacity()/4*3 || v.memory >= membudget.ForClients(indexBytes)
 }
 
 // Put stores the entries of a builder as one block of a chunk, if there is room. It keeps bounds.

@@ -2,6 +2,7 @@ package blockcache
 
 import (
 	"math"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -76,4 +77,16 @@ func TestIdleCacheIsEmptied(t *testing.T) {
 		time.Sleep(2 * idleTime)
 		require.True(t, c.Empty())
 	})
+}
+
+func TestViewEvictsNoOwnBlockWithoutADisk(t *testing.T) {
+	c := New(mapped.Config{Dir: os.DevNull, DiskBytes: 8 << 20, MemoryBytes: 1 << 20})
+	var b Builder
+	b.Add(0, 0, make([]byte, 8000), nil)
+	v := c.View()
+	defer v.Close()
+	for n := uint32(0); !v.Full(); n++ {
+		v.Put(&Key{Ref: model.ChunkRef{Checksum: n}}, []Bounds{{Entries: 1}}, 0, &b, nil)
+	}
+	require.Len(t, v.Get(&Key{}, always).Blocks, 1)
 }
