@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -225,10 +226,14 @@ func (r *request) call(ctx context.Context, member string, sub *subquery) (*answ
 	r.stats.Add(a.result.Stats)
 	r.incomplete = r.incomplete || a.incomplete
 	r.mu.Unlock()
+	counted := a.result.Stats.BytesProcessed - a.result.Stats.BytesCountedBefore
+	if errors.Is(a.failed, engine.ErrMaxBytesRead) { // The peer's error names only what was left of the limit.
+		return nil, cmp.Or(r.engine.Budget.Read(counted, r.engine), a.failed)
+	}
 	if a.failed != nil {
 		return nil, a.failed
 	}
-	return a, r.engine.Budget.Read(a.result.Stats.BytesProcessed, r.engine)
+	return a, r.engine.Budget.Read(counted, r.engine)
 }
 
 // Serve runs a part of a query of another member, for the tenant or tenants of the context, when it is its turn here.
@@ -281,6 +286,9 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	}
 	q.metrics.subqueries.WithLabelValues("served").Inc()
 	a.result.Stats = r.stats
+	if lines, _ := sub.query.(engine.LogRequest); lines.ExportID != 0 {
+		a.result.Stats.BytesCountedBefore = r.stats.BytesProcessed - r.engine.Budget.BytesRead()
+	}
 	addTraffic(&a.result.Stats)
 	if err != nil && !engine.IsBadQuery(err) {
 		return nil, err

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -26,6 +26,9 @@ import (
 //
 // Pages never overlap. A full page may end among the entries of a timestamp, so it leaves them all to the next page.
 // If that leaves nothing, the timestamp is read stream by stream.
+//
+// Unlike a query, an export that exceeds a limit is not narrowed to the streams of its service (own_streams.go). It
+// fails, because a client that resumes it or turns pages may get all lines.
 
 // ExportPage is a part of an export.
 type ExportPage struct {
@@ -45,6 +48,9 @@ type ExportEntry struct {
 	Tied bool
 }
 
+// kindExport is the type of an export among the running queries and in the query log.
+const kindExport = "export"
+
 // maxExportWarnings bounds the warnings of an export, each page of which may name other lost objects.
 const maxExportWarnings = 100
 
@@ -61,11 +67,7 @@ type export struct {
 	// nextStream is set if the entries of lesser streams at the first timestamp of rest were sent.
 	nextStream *labels.Labels
 	size       pageSize
-	// refusal is the error because of which a search reads only the streams of its service (own_streams.go).
-	// foundOwn is set once there was such a stream.
-	refusal  error
-	foundOwn bool
-	result   engine.Result
+	result     engine.Result
 }
 
 // Export passes all entries of a log query to send, page by page. max_entries_limit_per_query does not hold. The result
@@ -81,6 +83,7 @@ func (q *Querier) Export(
 	defer leave()
 	lim := q.limitsOf(ctx, ids)
 	req.Origins, req.Export = true, model.Interval{Start: req.Start, End: req.End}
+	req.ExportID = rand.Uint64() | 1
 	prepared, err := q.prepare(ctx, ids, lim, req, true)
 	if err != nil {
 		return engine.Result{}, err
@@ -89,7 +92,7 @@ func (q *Querier) Export(
 	start := q.now()
 	run, inner, done := q.registry.add(ctx, ids, Running{
 		Query: req.Text,
-		Type:  "export",
+		Type:  kindExport,
 		Start: time.Unix(0, req.Start).UTC(),
 		End:   time.Unix(0, req.End).UTC(),
 	}, start)
@@ -106,9 +109,6 @@ func (q *Querier) Export(
 	}
 	for err == nil && e.rest.Start < e.rest.End {
 		err = explain(inner, e.turnPage(inner, send), lim)
-	}
-	if err == nil && !e.foundOwn {
-		err = e.refusal
 	}
 	e.result.Stats.ExecTime = q.now().Sub(start)
 	traceQuery(span, req, &e.result, err)
@@ -166,8 +166,7 @@ func (e *export) read(ctx context.Context, p engine.LogRequest) (res engine.Resu
 		heldBefore := r.engine.Memory.Held()
 		res, err = e.evaluate(r, p)
 		res.Stats.EntriesReturned = 0
-		e.result.Stats.Add(res.Stats)
-		e.result.Stats.Splits += res.Stats.Splits
+		e.addStats(&res.Stats)
 		if err != nil {
 			return err
 		}
@@ -186,16 +185,18 @@ func (e *export) evaluate(r *request, p engine.LogRequest) (engine.Result, error
 		// Neither other members nor the keys of the cache know of the restriction.
 		r.src, r.spread, r.noCache = streamsFrom{r.src, *e.nextStream}, nil, true
 	}
-	if e.refusal == nil {
-		return r.evaluate(p)
+	return r.evaluate(p)
+}
+
+// addStats adds the statistics of a page. Pages select the same streams again, so the explanation has their maximum.
+func (e *export) addStats(page *engine.Stats) {
+	total := &e.result.Stats
+	total.Add(*page)
+	total.Splits += page.Splits
+	if len(page.Parts) > 0 { // A log query has one part.
+		part, streams := &total.Parts[0], page.Parts[0].Streams
+		part.Streams = max(part.Streams-streams, streams)
 	}
-	errNoStream := fmt.Errorf("%w", e.refusal)
-	res, err := r.evaluateOwnStreams(p, errNoStream)
-	if errors.Is(err, errNoStream) {
-		return res, nil // Another page may have streams of the service.
-	}
-	e.foundOwn = true
-	return res, err
 }
 
 // adaptTo returns the error of a page, or nil if another attempt at the page may succeed.
@@ -204,9 +205,6 @@ func (e *export) adaptTo(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return err
 	case e.size.shrink(err):
-		return nil
-	case e.refusal == nil && exceededCostLimit(err) != "" && namesService(e.rest.Expr):
-		e.refusal, e.budget = err, e.running.begin()
 		return nil
 	case e.size.ties > 0 && errors.Is(err, engine.ErrMaxMemory):
 		return LimitError("%d or more lines of one stream have the same timestamp, and do not fit into the memory of "+

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
@@ -369,4 +370,67 @@ func TestExportReportsTheWarningOfALaterPage(t *testing.T) {
 	rows, err := exportedRows(completeness.WithStrictReads(ofTenant(t), "strict"), f.q, f.all)
 	require.ErrorIs(t, err, completeness.ErrIncomplete)
 	require.NotEmpty(t, rows)
+}
+
+func TestExportOverALimitLeavesOutNoStream(t *testing.T) {
+	f := newPodsToExport(t, time.Second/4, exportBytes/2)
+	for i := range exportLines {
+		line := fmt.Sprintf("service=web n=%0200d", i)
+		entry := model.Entry{Timestamp: f.all.Start + int64(i)*int64(time.Second/4), Line: line}
+		f.src.Add(labels.FromStrings("service_name", []string{"web", "a", "b", "c"}[i%4]), entry)
+	}
+	f.all.Text, f.all.Expr = `{service_name=~".+"} | __search__=~"? service=web"`, nil
+	require.NoError(t, f.all.Parse())
+	rows, err := exportedRows(ofTenant(t), f.q, f.all)
+	require.ErrorIs(t, err, engine.ErrMaxBytesRead)
+	require.NotEmpty(t, rows)
+}
+
+func TestPeersCountTheBlocksOfAnExportOnce(t *testing.T) {
+	for _, cached := range []bool{true, false} {
+		for _, maxBytes := range []int{exportBytes * 3 / 2, exportBytes * 9 / 10} {
+			f := newPodsToExport(t, time.Second/4, 0)
+			peers := newCrew(t, 1, &f.source)
+			if !cached {
+				peers.members["member-0"].DisableBlockCache()
+			}
+			f.use(t, func(l *limits.Limits, _ *querier.Config, d *querier.Deps) {
+				l.MaxQueryBytesRead, d.Memory, d.Peers = maxBytes, f.memory, peers.peers(&f.source)
+				d.Peers.Excused = func() bool { return true }
+			}, &f.source)
+			f.all.Text, f.all.Expr = `{app=~".+"} != "x"`, nil
+			require.NoError(t, f.all.Parse())
+
+			rows, err := exportedRows(ofTenant(t), f.q, f.all)
+			require.Greater(t, peers.total(), 1)
+			if maxBytes < exportBytes {
+				require.ErrorContains(t, err, fmt.Sprintf("limit: %d bytes", maxBytes))
+				continue
+			}
+			require.NoError(t, err)
+			require.Len(t, rows, exportLines)
+			if cached { // A page may read a block before it knows that the next one needs it.
+				require.LessOrEqual(t, f.src.Read.Load(), int64(2*exportBlocks))
+			}
+		}
+	}
+}
+
+func TestExportCountsEachStreamOnce(t *testing.T) {
+	f := newPodsToExport(t, time.Second/4, 0)
+	res, err := f.q.Export(ofTenant(t), f.all, func(context.Context, *querier.ExportPage) error { return nil })
+	require.NoError(t, err)
+	require.EqualValues(t, exportPods, res.Stats.Parts[0].Streams)
+}
+
+func TestExportIsNotInTheLatencyOfQueries(t *testing.T) {
+	const latency = "loki_logql_querystats_latency_seconds"
+	f := newPodsToExport(t, time.Second/4, 0)
+	_, err := exportedRows(ofTenant(t), f.q, f.all)
+	require.NoError(t, err)
+	require.Zero(t, testutil.CollectAndCount(f.reg, latency))
+
+	f.all.Limit = 1
+	queriedRows(t, f.q, f.all)
+	require.Equal(t, 1, testutil.CollectAndCount(f.reg, latency))
 }

@@ -68,7 +68,9 @@ func (q *Querier) observe(ctx context.Context, req engine.Request, res engine.Re
 	if err != nil {
 		status = "error"
 	}
-	q.metrics.seconds.WithLabelValues(kindOf(req), status).Observe(took.Seconds())
+	if kind := kindOf(req); kind != kindExport { // An export lasts as long as its client takes to read it.
+		q.metrics.seconds.WithLabelValues(kind, status).Observe(took.Seconds())
+	}
 	q.metrics.bytes.Add(float64(res.Stats.BytesProcessed))
 	q.metrics.lines.Add(float64(res.Stats.LinesProcessed))
 	q.metrics.chunks.Add(float64(res.Stats.ChunksOpened))
@@ -103,7 +105,10 @@ func (q *Querier) observe(ctx context.Context, req engine.Request, res engine.Re
 func kindOf(req engine.Request) string {
 	_, metric := req.Common().Expr.(syntax.SampleExpr)
 	_, instant := timingOf(req)
+	lines, _ := req.(engine.LogRequest)
 	switch {
+	case lines.ExportID != 0:
+		return kindExport
 	case !metric:
 		return "limited"
 	case instant:

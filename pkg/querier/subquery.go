@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -38,6 +39,10 @@ const (
 	flagRule
 	flagShare
 )
+
+// exportPrefix begins the cache key of a page of an export, with the export's ID, start and end. A member that knows no
+// exports thus rejects the subquery, and reports no failure.
+const exportPrefix = "export %d %d %d;"
 
 var errSubquery = errors.New("cannot read a part of a query")
 
@@ -106,7 +111,11 @@ func appendSubquery(b []byte, q *subquery) []byte {
 	} {
 		b = binary.AppendVarint(b, n)
 	}
-	b = decbuf.AppendString(b, q.cacheKey)
+	key := q.cacheKey
+	if lines.ExportID != 0 {
+		key = fmt.Sprintf(exportPrefix, lines.ExportID, lines.Export.Start, lines.Export.End) + key
+	}
+	b = decbuf.AppendString(b, key)
 	if len(q.surveys) > 0 {
 		b = decbuf.AppendString(b, q.surveys)
 	}
@@ -165,11 +174,22 @@ func decodeSubquery(b []byte) (*subquery, error) {
 		return nil, fmt.Errorf("%w: %s", errSubquery, err.Error())
 	}
 	if _, lines := p.Expr.(*syntax.LogQuery); lines && flags&flagInstant == 0 {
-		q.query = withLogFlags(engine.LogRequest{Query: p, Limit: limit, Interval: interval, Step: step}, flags)
+		req := engine.LogRequest{Query: p, Limit: limit, Interval: interval, Step: step}
+		req.ExportID, req.Export, q.cacheKey = cutExport(q.cacheKey)
+		q.query = withLogFlags(req, flags)
 	} else {
 		q.query = withMetricFlags(engine.MetricRequest{Query: p, Step: step}, flags)
 	}
 	return q, nil
+}
+
+// cutExport splits a cache key into its exportPrefix, if it has one, and the rest.
+func cutExport(key string) (id uint64, span model.Interval, rest string) {
+	if _, err := fmt.Sscanf(key, exportPrefix, &id, &span.Start, &span.End); err != nil || id == 0 {
+		return 0, model.Interval{}, key
+	}
+	_, rest, _ = strings.Cut(key, ";")
+	return id, span, rest
 }
 
 // withLogFlags completes a log query with the flags of its subquery.

@@ -35,6 +35,7 @@ func sampleSubqueries(t testing.TB) []*subquery {
 		of(`quantile_over_time(0.5, {app="a"} | unwrap x [5m])`, engine.MetricRequest{Step: time.Minute, Samples: true}),
 		of(`{app="a"} |= "x"`, lines),
 		of(`{app="a"}`, engine.LogRequest{Direction: model.Forward}),
+		of(`{app="a"}`, engine.LogRequest{ExportID: 1 << 63, Export: model.Interval{Start: -9, End: 1 << 61}}),
 	}
 }
 

@@ -81,6 +81,14 @@ func (r *logRun) countedBefore(item *logItem) bool {
 	return !export.Empty() && begin != exportBegin && r.order.better(item.edge, begin)
 }
 
+// reader identifies the runs that share a limit of bytes. A peer has a new budget for each page of an export.
+func (r *logRun) reader() any {
+	if r.req.ExportID != 0 {
+		return r.req.ExportID
+	}
+	return r.q.acct.lim.Budget
+}
+
 // storedKey returns the key of an item's chunk, if that is in the bucket.
 func (c *logCache) storedKey(item *logItem) (key blockcache.Key, ok bool) {
 	if item.needsSequence {
@@ -189,6 +197,6 @@ func (r *logReader) cacheBlock(item *logItem, pipe *pipeline.Pipeline) {
 		}
 	}
 	if r.slot.Err() == nil { // The filters of a query that has ended drop any entry.
-		c.Put(&key, bounds, number, builder, r.run.q.acct.lim.Budget)
+		c.Put(&key, bounds, number, builder, r.run.reader())
 	}
 }

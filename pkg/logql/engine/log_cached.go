@@ -253,7 +253,7 @@ func (r *logReader) readCached(b *cachedBlock, until int64) error {
 	if !r.slot.Work(int(bytes)) || r.slot.Err() != nil {
 		return r.slot.Err()
 	}
-	if b.Reader == acct.lim.Budget {
+	if b.Reader == run.reader() {
 		return nil // An earlier page of this export has counted the whole block.
 	}
 	acct.bytes.Add(bytes)

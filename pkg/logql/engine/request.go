@@ -55,9 +55,10 @@ type LogRequest struct {
 	Categorize bool
 	// Origins fills LogEntry.Origin.
 	Origins bool
-	// Export is the time range of the export of which this is a page. It changes no entry of the result, and other
-	// members do not get it.
+	// Export is the time range of the export of which this is a page. It changes no entry of the result.
 	Export model.Interval
+	// ExportID is the same in all pages of an export, on all members. It is zero for other queries.
+	ExportID uint64
 
 	// Step only limits the time range: as in Loki, the querier refuses a log query of too many steps.
 	Step time.Duration

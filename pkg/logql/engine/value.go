@@ -141,6 +141,8 @@ type Stats struct {
 	BucketRequests, BucketBytes int64
 	// RunsOfOwnSeries counts the runs in which all series had the labels of their streams (own_series.go).
 	RunsOfOwnSeries int64
+	// BytesCountedBefore is the part of a peer's BytesProcessed that earlier pages of an export have counted.
+	BytesCountedBefore int64
 }
 
 // CacheStats counts the use of a cache by one query.
@@ -169,7 +171,7 @@ func (s *Stats) Fields() []*int64 {
 
 // LaterFields returns the other numbers that add up, in a stable order: new ones are appended.
 func (s *Stats) LaterFields() []*int64 {
-	return []*int64{&s.BucketRequests, &s.BucketBytes, &s.RunsOfOwnSeries}
+	return []*int64{&s.BucketRequests, &s.BucketBytes, &s.RunsOfOwnSeries, &s.BytesCountedBefore}
 }
 
 // Add adds the statistics of another part of the query; ExecTime is left to the caller.
