@@ -52,12 +52,12 @@ func (a *API) export(w http.ResponseWriter, r *http.Request) error {
 	defer out.close()
 	res, err := a.deps.Querier.Export(ctx, req, out.page)
 	out.stopHeartbeat()
+	var explained any
+	if opts.explain && (err == nil || out.body.begun) {
+		run := func(p engine.Request) (engine.Result, error) { return a.deps.Querier.Query(ctx, p) }
+		explained = querier.Explain(req, &res.Stats, run)
+	}
 	if err == nil {
-		var explained any
-		if opts.explain {
-			run := func(p engine.Request) (engine.Result, error) { return a.deps.Querier.Query(ctx, p) }
-			explained = querier.Explain(req, &res.Stats, run)
-		}
 		out.succeed(&res, explained)
 		return nil
 	}
@@ -73,7 +73,7 @@ func (a *API) export(w http.ResponseWriter, r *http.Request) error {
 		a.deps.Logger.Warn("export failed", "entries", out.entries, "err", err)
 		text = redact.Places(text)
 	}
-	out.fail(status, text)
+	out.fail(status, text, &res, explained)
 	return nil
 }
 

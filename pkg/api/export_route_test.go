@@ -183,3 +183,8 @@ func TestExportRefusesBadRequests(t *testing.T) {
 		require.Contains(t, body, want)
 	}
 }
+
+func TestFailedExportHasStatistics(t *testing.T) {
+	_, body, _ := download(t, &pagedQuerier{pages: 2, err: querier.ErrTimeout}, false, "explain=true")
+	require.Regexp(t, `{"status":"error".*"stats":{.*"explain":{`, body)
+}

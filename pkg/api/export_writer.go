@@ -197,27 +197,21 @@ func (x *exportWriter) succeed(res *engine.Result, explained any) {
 			x.raw(`,"warnings":`)
 			x.strings(res.Warnings)
 		}
-		x.raw(`,"stats":`)
-		x.stats(res.Stats)
-		if explained != nil {
-			text, _ := json.Marshal(explained) // It has only strings and integers.
-			x.raw(`,"explain":` + string(text))
-		}
-		x.raw("}\n")
+		x.endStatus(res, explained)
 	}
 	x.flush()
 	x.succeeded = x.err == nil && x.body.end() == nil
 }
 
 // fail writes why an export ends early.
-func (x *exportWriter) fail(code int, text string) {
+func (x *exportWriter) fail(code int, text string, res *engine.Result, explained any) {
 	if x.opts.text {
 		x.raw("logstore: the export is incomplete: " + text + "\n")
 	} else {
 		x.status("error")
 		x.raw(`,"code":` + strconv.Itoa(code) + `,"error":`)
 		x.string(text)
-		x.raw("}\n")
+		x.endStatus(res, explained)
 	}
 	x.send()
 }
@@ -225,6 +219,17 @@ func (x *exportWriter) fail(code int, text string) {
 // status begins the last record.
 func (x *exportWriter) status(name string) {
 	x.raw(`{"status":"` + name + `","entries":` + strconv.FormatInt(x.entries, 10))
+}
+
+// endStatus ends the last record with the statistics, and the explanation if there is one.
+func (x *exportWriter) endStatus(res *engine.Result, explained any) {
+	x.raw(`,"stats":`)
+	x.stats(res.Stats)
+	if explained != nil {
+		text, _ := json.Marshal(explained) // It has only strings and integers.
+		x.raw(`,"explain":` + string(text))
+	}
+	x.raw("}\n")
 }
 
 // close has the response aborted unless it is whole or has not begun. That also covers a panic.

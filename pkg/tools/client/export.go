@@ -84,6 +84,7 @@ func (c *Client) Export(ctx context.Context, r *ExportRequest) (*Export, error) 
 	stop := e.startTimeout()
 	defer stop()
 	header := http.Header{encodingFlags: {categorizeLabels}}
+	//nolint:bodyclose // Export.Close closes the body.
 	resp, err := c.send(ctx, Request{Method: http.MethodGet, Path: exportPath, Query: params, Header: header})
 	if err != nil {
 		cancel(nil)
@@ -112,7 +113,7 @@ func (e *Export) Close() {
 	_ = e.body.Close() // Nothing was written.
 }
 
-// Summary returns the statistics and the explanation, or nil before the store has confirmed the end of the export.
+// Summary returns the statistics and the explanation, or nil before the last record. That may be an error.
 func (e *Export) Summary() *Result { return e.summary }
 
 // Read returns the next n entries. It returns fewer only if the store has confirmed that there are no more. After an
@@ -207,6 +208,7 @@ func (e *Export) note(r *exportRecord) error {
 		}
 		e.summary = &Result{Type: Streams, Stats: r.Stats, Explain: r.Explain}
 	case r.Status != "":
+		e.summary = &Result{Type: Streams, Stats: r.Stats, Explain: r.Explain}
 		return &StatusError{Status: r.Code, Path: exportPath, Message: r.Error, Stored: -1}
 	}
 	return nil

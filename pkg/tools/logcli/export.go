@@ -93,6 +93,8 @@ func (x *exporter) close() {
 	}
 	if summary := x.current.Summary(); summary != nil {
 		x.stats.add(summary)
+	} else {
+		x.stats.addCutShort()
 	}
 	x.current.Close()
 	x.current, x.overlap = nil, nil

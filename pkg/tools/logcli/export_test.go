@@ -214,3 +214,14 @@ func TestExportPassesMoreTiesThanAQueryReturns(t *testing.T) {
 		require.Equal(t, wantCode == 0, strings.Count(got.stdout, "\n") == 300)
 	}
 }
+
+func TestStatisticsOfAnExportThatEndsEarly(t *testing.T) {
+	for last, want := range map[string]string{
+		`{"status":"error","code":400,"error":"no more","stats":{"exported":7}}`: `exported +7\n`,
+		"": "leave out .* cut short",
+	} {
+		s := newExportingStore(func(w http.ResponseWriter, _ *http.Request, _ []byte) { fmt.Fprintln(w, last) })
+		require.Regexp(t, want, s.query(t, "-stats").stderr)
+	}
+	require.NotContains(t, newExportingStore(sendWhole).query(t, "-stats").stderr, "cut short")
+}

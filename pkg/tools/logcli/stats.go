@@ -21,6 +21,8 @@ type stats struct {
 	// bucketRequests and bucketBytes are those of the explanations.
 	bucketRequests int64
 	bucketBytes    int64
+	// cutShort is set if an export has ended without its statistics.
+	cutShort bool
 }
 
 // add adds an answer's numbers, by their path in the answer. Rates cannot be added and are left out.
@@ -41,6 +43,17 @@ func (s *stats) add(r *client.Result) {
 	}
 }
 
+// addCutShort counts an answer whose numbers have not arrived.
+func (s *stats) addCutShort() {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.answers++
+	s.cutShort = true
+}
+
 func (s *stats) walk(path string, tree map[string]any) {
 	for name, v := range tree {
 		switch v := v.(type) {
@@ -56,6 +69,9 @@ func (s *stats) walk(path string, tree map[string]any) {
 
 // note writes the explanations, and optionally the sums, to the standard error.
 func (s *stats) note(io *cli.IO, sums bool) {
+	if s.cutShort && (sums || len(s.parts) > 0) {
+		io.Notef("These statistics leave out the responses that were cut short.")
+	}
 	s.noteParts(io)
 	if !sums {
 		return
