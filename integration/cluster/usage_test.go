@@ -32,6 +32,20 @@ func usageReport(t require.TestingT, p *harness.Process, query string) (report u
 	return report
 }
 
+// pushNoise pushes 2 MB of random lines, which fill chunks quickly.
+func pushNoise(t *testing.T, p *harness.Process, service string, from time.Time) {
+	for k := range 20 {
+		stream := wire.PushStream{Labels: fmt.Sprintf(`{service_name=%q}`, service)}
+		for i := range 100 {
+			noise := make([]byte, 500)
+			_, _ = rand.Read(noise)
+			at := from.Add(time.Duration(100*k+i) * time.Second).UnixNano()
+			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: at, Line: fmt.Appendf(nil, "%x", noise)})
+		}
+		require.NoError(t, harness.PushAs(t, p, "fake", []wire.PushStream{stream}))
+	}
+}
+
 var tableInKey = regexp.MustCompile(`^(index|logstore/sidecar-packs/fake)/index_(\d+)/`)
 
 // sizesInBucket adds up the files of the S3 server by day.
@@ -151,24 +165,23 @@ func TestUsage(t *testing.T) {
 	t.Run("a noisy stream counts before its skip indexes are uploaded", func(t *testing.T) {
 		const flushed = "loki_ingester_chunks_flushed_total"
 		const hedged = "logstore_distributor_hedged_writes_total"
-		before, hedgedBefore := c.Metric(flushed), c.Metric(hedged)
-		for k := range 20 {
-			stream := wire.PushStream{Labels: `{service_name="noisy"}`}
-			for i := range 100 {
-				noise := make([]byte, 500) // Random lines fill chunks quickly.
-				_, _ = rand.Read(noise)
-				at := now.Add(time.Duration(100*k+i)*time.Second - time.Hour).UnixNano()
-				entry := wire.PushEntry{Timestamp: at, Line: fmt.Appendf(nil, "%x", noise)}
-				stream.Entries = append(stream.Entries, entry)
-			}
-			require.NoError(t, harness.PushAs(t, c.Members[0], "fake", []wire.PushStream{stream}))
+		// After a hedged write, replicas end their chunks at different lines, and the estimate counts a part of a chunk
+		// twice. So another service is tried then.
+		var service string
+		var before float64
+		for try, hedges := 0, -1.0; hedges != c.Metric(hedged); try++ {
+			require.Less(t, try, 6, "each service has had a hedged write")
+			service, before, hedges = fmt.Sprint("noisy", try), c.Metric(flushed), c.Metric(hedged)
+			pushNoise(t, c.Members[0], service, now.Add(-time.Hour))
 		}
 		harness.Eventually(t, time.Minute, "chunks are flushed", func() bool { return c.Metric(flushed) > before+3 })
 		require.EventuallyWithT(t, func(t *assert.CollectT) {
-			// A push that has also gone to a stand-in, because a replica was slow, may count twice in the estimate.
-			twice := (c.Metric(hedged) - hedgedBefore) / 20
 			for _, p := range c.Members {
-				require.InEpsilon(t, 2e6, usageReport(t, p, "").Traffic.Services[0].Bytes, 0.02+twice)
+				bytes := map[string]int64{}
+				for _, s := range usageReport(t, p, "").Traffic.Services {
+					bytes[s.Name] = s.Bytes
+				}
+				require.InEpsilon(t, 2e6, bytes[service], 0.02)
 			}
 		}, 30*time.Second, 200*time.Millisecond)
 	})
