@@ -59,7 +59,7 @@ away, and -limit counts the matches. The default output marks a match with > and
 
   logstore query -forward -C=3 '{app="web"} |= "panic"'
 
-After the first page (-batch), logstore streams the other entries in one export, which is resumed if it breaks. From Loki they are
+After the first page (-batch), the other entries come in one export, which is resumed if it breaks. From Loki they are
 fetched page by page. A terminal shows the progress if the output is redirected. A time range that is too long
 for the store is fetched in parts. -parallel-duration and -parallel-max-workers fetch several parts at a time, and write them in order.
 -part-path-prefix writes each part to a file. If the download breaks, run it again: it fetches only what is missing, and
