@@ -36,8 +36,8 @@ type Bundler struct {
 	// ReadTiny reads a tiny chunk, and Copies stores and merges their copies. With a Copies of nil, all are removed.
 	ReadTiny func(ctx context.Context, name schema.ChunkName) (*skipstore.TinyChunk, error)
 	Copies   *skipstore.Store
-	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables, and all
-	// bundles of copies, because nothing else would erase those of expired chunks.
+	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables, and the
+	// copies of removed chunks.
 	PerPass int
 	// Memory bounds the bytes of bundles that all merges of this process hold together. It is at least MinMemory.
 	Memory int64
@@ -74,6 +74,8 @@ type Bundler struct {
 	outcomes map[string]map[string]*outcome
 	// awaitsCopies has the tables that need nothing but copies, with the key of the note that they would get.
 	awaitsCopies map[string]string
+	// purged has the keys of the notes that the tables would get in which purgeCopies has left nothing to do.
+	purged map[string]bool
 }
 
 const (
@@ -165,6 +167,8 @@ func (s *Bundler) passOverPastDays(ctx context.Context) error {
 	p.room.Store(int64(s.PerPass))
 	if s.PerPass > 0 {
 		err = p.tables(ctx)
+	} else {
+		err = p.purgeCopies(ctx)
 	}
 	if err = errors.Join(err, p.removeReleased(ctx)); err != nil || s.backlog.Len() > 0 {
 		return err

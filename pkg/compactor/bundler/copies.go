@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -127,6 +128,57 @@ func (j *job) replaceCopies(ctx context.Context, copied *copiedChunks, sources [
 	j.copies = slices.DeleteFunc(j.copies, func(b skipstore.ListedBundle) bool { return slices.Contains(listed, b) })
 	j.copies = append(j.copies, written...)
 	return nil
+}
+
+// purgeCopies drops the copies of removed chunks in a pass that builds nothing. The other copies must stay, because
+// their skip indexes may lack filters.
+func (p *pass) purgeCopies(ctx context.Context) error {
+	var errs []error
+	before := p.purged
+	p.purged = map[string]bool{}
+	for _, t := range p.open {
+		switch note := t.noteKey(t.hash); {
+		case before[note] || !slices.ContainsFunc(t.bundles, skipstore.ListedBundle.HasCopies):
+			p.purged[note] = true
+		case p.outOfTime():
+			p.wake(p.began)
+		default:
+			again, err := p.purgeTable(ctx, t)
+			if err != nil {
+				errs = append(errs, fmt.Errorf("cannot erase the copies of removed chunks of %s: %w", t.Name, err))
+			}
+			p.purged[note] = err == nil && again.IsZero()
+			p.wake(again)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// purgeTable is mergeCopies for all tenants of a table.
+func (p *pass) purgeTable(ctx context.Context, t *pastTable) (purgeAt time.Time, err error) {
+	if err := cmp.Or(t.unread, os.MkdirAll(p.Bucket.Dir, 0o777)); err != nil {
+		return purgeAt, err
+	}
+	jobs, err := p.jobsOf(ctx, t)
+	for _, j := range jobs {
+		if len(j.copies) > 0 {
+			at, failure := j.purge(ctx)
+			purgeAt, err = earlier(purgeAt, at), errors.Join(err, failure)
+		}
+	}
+	return purgeAt, err
+}
+
+func (j *job) purge(ctx context.Context) (purgeAt time.Time, err error) {
+	refs, err := j.readRefs(ctx)
+	if err != nil {
+		return purgeAt, err
+	}
+	copied, err := j.readCopied(ctx, refs)
+	if err != nil {
+		return purgeAt, err
+	}
+	return j.mergeCopies(ctx, copied)
 }
 
 // uncopied is a tiny chunk without a row in a bundle of copies.

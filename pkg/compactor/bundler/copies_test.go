@@ -137,8 +137,14 @@ func TestExpiredCopiesAreErased(t *testing.T) {
 
 		d.bundler.PerPass = 0
 		d.passes(7)
-		keys, _ = d.copied()
-		require.Empty(t, keys, "nothing would erase them")
+		d.requireCopied(before)
+		d.refs["acme"] = before[10:]
+		d.writeIndex("acme")
+		d.passes(7)
+		d.requireCopied(before[10:])
+		d.requests = nil
+		d.passes(7)
+		require.Empty(t, d.requests)
 	})
 }
 

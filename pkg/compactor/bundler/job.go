@@ -135,17 +135,24 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 	}, nil
 }
 
+// readRefs returns the chunks in the tenant's index, sorted.
+func (j *job) readRefs(ctx context.Context) ([]model.ChunkRef, error) {
+	refs := slices.Clone(j.common)
+	err := j.scan(ctx, j.t, j.files, func(ref model.ChunkRef) { refs = append(refs, ref) })
+	return sortRefs(refs), err
+}
+
 // readPlan reads the tenant's index and the directories of its bundles, and returns what there is to do.
 func (j *job) readPlan(ctx context.Context) (*plan, error) {
-	refs := slices.Clone(j.common)
-	if err := j.scan(ctx, j.t, j.files, func(ref model.ChunkRef) { refs = append(refs, ref) }); err != nil {
+	refs, err := j.readRefs(ctx)
+	if err != nil {
 		return nil, err
 	}
 	surveyed, err := skipstore.Survey(ctx, j.t.chunks, j.bundles)
 	if err != nil {
 		return nil, err
 	}
-	plan := j.newPlan(sortRefs(refs), surveyed)
+	plan := j.newPlan(refs, surveyed)
 	return plan, j.findUnbuilt(ctx, plan)
 }
 

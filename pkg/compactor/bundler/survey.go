@@ -161,7 +161,6 @@ func (s *Bundler) listBundles(
 			}
 			b := skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime}
 			stored, noted := storedObject{modTime: o.ModTime}, false
-			ok = ok && (s.PerPass > 0 || !name.HasCopies())
 			i := sort.Search(len(tables), func(i int) bool { return tables[i].Day >= first })
 			for ; ok && i < len(tables) && tables[i].Day <= last; i++ {
 				if t := tables[i]; t.chunks == bucket {
