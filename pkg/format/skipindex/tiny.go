@@ -16,18 +16,15 @@ func (o *ChunkIndex) Tiny() bool {
 		max(o.Blocks[0].LineBytes, int64(o.Metas[0].Size)) <= MaxTinyBytes
 }
 
-// Without returns an encoded skip index without some of the parts Fields and Filters. Statistics, columns and the ID
-// set stay, so the result answers counts and lookups of IDs as before.
+// Without returns an encoded skip index without some of the parts Fields and Filters. Statistics, columns, the ID set
+// and the catalogue stay, so the result answers counts, lookups of IDs and lists of fields as before.
 func (d *Decoder) Without(encoded []byte, ref model.ChunkRef, parts Parts) ([]byte, error) {
 	o, _, err := d.Open(encoded, ref)
 	if err != nil {
 		return nil, err
 	}
 	if parts.Has(Fields) {
-		o.fields = nil
-		for i := range o.Blocks {
-			o.Blocks[i].coverage = [Parsers]Coverage{}
-		}
+		o.dropFieldColumns()
 	}
 	if parts.Has(Filters) {
 		o.filter = filter{strips: &strips{}}
@@ -36,6 +33,45 @@ func (d *Decoder) Without(encoded []byte, ref model.ChunkRef, parts Parts) ([]by
 		}
 	}
 	return o.Append(nil), nil
+}
+
+// dropFieldColumns keeps only the catalogue, the problems and the outlines, as if there had been no room for more.
+func (o *ChunkIndex) dropFieldColumns() {
+	s := o.fields
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var fields []*chunkField
+	at, fits := 0, true
+	whole := s.eachEntryLocked(func(e *catalogueEntry) bool {
+		f := &chunkField{FieldName: e.FieldName, values: e.values, blocks: make([]*builtField, s.blocks)}
+		for i, cell := range e.cells {
+			if listed := e.field(i); cell != 0 {
+				f.blocks[i] = &builtField{kind: listed.Kind, irregular: listed.Irregular}
+			}
+		}
+		for kind, size := range e.sizes {
+			if size == 0 || frameKind(kind).group(e.Name) != 0 {
+				continue
+			}
+			rest := s.parts.get(0)[s.frames+at:]
+			if fits = size <= len(rest); !fits {
+				return false
+			}
+			if at += size; e.Name == Problems {
+				f.frames[kind] = rest[:size]
+			}
+		}
+		fields = append(fields, f)
+		return true
+	})
+	if whole && fits {
+		// A catalogue stays compressed if it was.
+		o.vocabulary = nil
+		o.storeFields(fields, nil, s.frames)
+	}
 }
 
 // Footprint describes what a chunk takes in the bucket.

@@ -126,7 +126,7 @@ func (d *described) stored() (s stored) {
 const countFinished = `sum(count_over_time({app="job"} |= "finished" [5m]))`
 
 func TestCopiesSpareRequests(t *testing.T) {
-	chunks := append(runsOf("job", 100, 12, 0), runsOf("large", 3, 600, 8)...)
+	chunks := append(runsOf("job", 100, 12, 0), runsOf("large", 6, 600, 8)...)
 	plain, d := newFlushed(t, false, chunks), newFlushed(t, true, chunks)
 	const unindexed = `sum(count_over_time({app="%s"} | line_format "{{__line__}}." |= "1." [5m]))`
 	for _, q := range []string{countFinished, `{app="job"} |= "r7."`, `{app="job"}`, fmt.Sprintf(unindexed, "job")} {
@@ -157,6 +157,25 @@ func TestCopiesSpareRequests(t *testing.T) {
 	require.Equal(t, 1.0, d.bundleRequests("copies"))
 }
 
+func TestCopiedChunksKeepTheirCatalogues(t *testing.T) {
+	chunks := runsOf("job", 64, 12, 0)
+	expr, err := syntax.Parse(`{app="job"}`)
+	require.NoError(t, err)
+	request := engine.CatalogueRequest{Query: engine.Query{Expr: expr, Start: at(0), End: at(1000)}}
+	var values []engine.Value
+	for _, withCopies := range []bool{false, true} {
+		d := newFlushed(t, withCopies, chunks)
+		require.Equal(t, withCopies, d.stored().trimmed > 0)
+		res, err := (&engine.Engine{}).Run(d.ctx, d.store, request, engine.Limits{})
+		require.NoError(t, err)
+		require.Zero(t, d.Whole)
+		require.Zero(t, d.bundleRequests("copies"))
+		values = append(values, res.Value)
+	}
+	require.NotEmpty(t, values[0])
+	require.Equal(t, values[0], values[1])
+}
+
 func TestIDTableReplacesTrimmedFilters(t *testing.T) {
 	chunks := runsOf("job", 64, 12, 1)
 	d := newFlushed(t, true, chunks)
@@ -174,7 +193,7 @@ func TestCopiesAddFewBytes(t *testing.T) {
 		copied, trimmed bool
 	}{
 		"short runs":           {runsOf("job", runs, 12, 0), true, true},
-		"short runs with IDs":  {runsOf("job", runs, 12, 1), true, true},
+		"short runs with IDs":  {runsOf("job", runs, 12, 1), false, true}, // Catalogues come before copies.
 		"long runs":            {runsOf("job", runs, 100, 0), false, true},
 		"many runs of IDs":     {runsOf("job", 4*runs, 12, 6), false, true},
 		"beside large streams": {append(runsOf("job", runs, 12, 0), runsOf("large", 4, 1500, 8)...), true, false},
@@ -182,7 +201,7 @@ func TestCopiesAddFewBytes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			before, after := newFlushed(t, false, c.chunks).stored(), newFlushed(t, true, c.chunks).stored()
 			require.LessOrEqual(t, float64(after.bytes), 1.045*float64(before.bytes))
-			require.Equal(t, c.copied, after.copied == runs)
+			require.Equal(t, c.copied, after.copied == runs, "%d copies", after.copied)
 			require.Equal(t, c.trimmed, after.trimmed > 0)
 		})
 	}

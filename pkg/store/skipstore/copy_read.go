@@ -229,6 +229,14 @@ func (p *bundleCache) downloadedCopies(key string) (d *downloadedCopies) {
 	return d
 }
 
+// hasCopies reports whether the cached list of a group has a bundle of copies.
+func (p *bundleCache) hasCopies(g bundleGroup) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.lists[g]
+	return l != nil && len(l.copies) > 0
+}
+
 func (p *bundleCache) keepCopies(key string, d *downloadedCopies) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 // Copies may add CopyShare to the bytes of a tenant's chunks and skip indexes. Beside large streams that is ample.
 // Where it is not, they take the place of parts of their chunks' skip indexes, as far as necessary and in this order:
 //
-//  1. The fields go. A tiny chunk has room for few columns, and its lines are parsed quickly.
-//  2. The Bloom filters go, of those chunks whose copies cost more than their fields and their own share.
+//  1. The columns of fields go. A tiny chunk has room for few, and its lines are parsed quickly.
+//  2. The Bloom filters go, of those chunks whose copies cost more than these columns and their own share.
 //  3. The largest of the chunks whose copies still cost more get none, and keep their whole skip indexes.
 
 const (

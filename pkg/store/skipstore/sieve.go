@@ -35,6 +35,8 @@ type sieve struct {
 	want skipindex.Parts
 	// minBytes is what a search would read of a bundle, from which on the bundle is sifted.
 	minBytes int
+	// copied has the tables with copies. Some of their skip indexes may lack filters.
+	copied map[string]bool
 }
 
 // newSieve returns the sieve for some bundles.
@@ -42,6 +44,10 @@ func (s *Store) newSieve(w *wantedBundles, search skipindex.IDSearch, want skipi
 	v := &sieve{search: search, want: want, minBytes: s.minSifted}
 	if objstore.IsDirectory(w.bucket) || slices.ContainsFunc(w.bundles.list, v.takes) {
 		v.minBytes /= 8
+	}
+	v.copied = map[string]bool{}
+	for _, p := range w.bundles.list {
+		v.copied[p.Table] = s.bundles.hasCopies(bundleGroup{w.bundleOwner, p.Table})
 	}
 	return v
 }
@@ -52,7 +58,7 @@ func (v *sieve) takes(p *wantedBundle) bool {
 	// The smallest filter is more than half as large as its row and its head. Where copies have replaced the filters,
 	// only the ID table spares the search all their lines.
 	lacksFilters := int(p.Size)-p.IDs.Size()-p.Middle.To < p.Middle.Len()/2
-	return p.IDs.PageSize > 0 && (sizeOf(ranges) >= v.minBytes || lacksFilters)
+	return p.IDs.PageSize > 0 && (sizeOf(ranges) >= v.minBytes || lacksFilters || v.copied[p.Table])
 }
 
 // siftedBundle is the result of sifting a bundle. Its zero value says nothing.
