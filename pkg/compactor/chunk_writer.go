@@ -30,6 +30,7 @@ type writerDeps struct {
 	logger   *slog.Logger
 	metrics  *metrics
 	now      func() time.Time
+	lost     *lostChunks
 }
 
 // newDue returns the due time of deletion marks that are written now.
@@ -114,7 +115,7 @@ func (w *chunkWriter) encoder(ctx context.Context, dense bool) (release func(), 
 }
 
 // open fetches a chunk. It returns nil without an error if the chunk is missing or damaged: this is logged, and stops
-// neither the table nor the request, because no reader could use the chunk.
+// neither the table nor the request.
 func (w *chunkWriter) open(ctx context.Context, name schema.ChunkName) (*chunk.Chunk, error) {
 	c, err := w.deps.chunks.OpenChunk(ctx, name)
 	if isLost(err) {

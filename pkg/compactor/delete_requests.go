@@ -142,6 +142,9 @@ func (d *deleteState) cleanUp(ctx context.Context, tables []*table, oldestChange
 	if d.requests == nil {
 		return nil
 	}
+	if len(d.applied) == 0 {
+		d.writers.lost.expire(d.now())
+	}
 	return errors.Join(d.requests.Forget(ctx, oldestChange), d.eraseLate(ctx, tables))
 }
 
@@ -251,7 +254,8 @@ func (d *deleteState) recordRewritten(
 		if err := term.CheckHeld(); err != nil {
 			return err
 		}
-		err := d.recordAnnounced(ctx, term, list, contentKeysOf(chunks[tenant]), contentKeysOf(emptied))
+		lost := d.writers.lost.overlapping(tenant, filters[tenant])
+		err := d.recordAnnounced(ctx, term, list, contentKeysOf(chunks[tenant]), contentKeysOf(emptied), lost...)
 		if err != nil {
 			return err
 		}
@@ -262,13 +266,13 @@ func (d *deleteState) recordRewritten(
 // recordAnnounced records the chunks that were rewritten for the parts of one tenant while a notice condemns them. A
 // record that arrives late would otherwise hide lines that were pushed again.
 func (d *deleteState) recordAnnounced(
-	ctx context.Context, term *leader.Term, parts []deletes.Part, contentKeys, emptied []string,
+	ctx context.Context, term *leader.Term, parts []deletes.Part, contentKeys, emptied []string, lost ...string,
 ) error {
-	announced, err := term.Condemn(ctx, d.buckets.newest(), "", contentKeys)
+	announced, err := term.Condemn(ctx, d.buckets.newest(), "", slices.Concat(contentKeys, lost))
 	if err != nil {
 		return err
 	}
-	if err := d.requests.RecordRewritten(ctx, parts, contentKeys, emptied); err != nil {
+	if err := d.requests.RecordRewritten(ctx, parts, contentKeys, emptied, lost...); err != nil {
 		return err
 	}
 	return announced.Remove(ctx)

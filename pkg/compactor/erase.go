@@ -70,6 +70,7 @@ func (d *deleteState) eraseSkipIndexes(
 		periods:    d.periods,
 		buckets:    d.buckets,
 		chunks:     d.chunks,
+		lost:       d.writers.lost,
 		workers:    d.cfg.DeleteWorkers,
 		store:      d.tables,
 		tables:     tables,
@@ -118,6 +119,7 @@ type chunkCensus struct {
 	periods schema.Periods
 	buckets indexBuckets
 	chunks  Chunks
+	lost    *lostChunks
 	// workers bounds the chunks that are looked for at a time.
 	workers int
 	store   *tableStore
@@ -130,15 +132,18 @@ type chunkCensus struct {
 }
 
 // gone returns the chunks that no table references, and that are marked or removed. The other unreferenced chunks are
-// orphans without deleted lines, or their rows are on their way.
+// orphans without deleted lines, or their rows are on their way. It also returns the lost chunks.
 func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[model.ChunkRef]bool, error) {
+	gone := map[model.ChunkRef]bool{}
 	var unreferenced []model.ChunkRef
 	for _, ref := range refs {
 		referenced, err := s.referencedOn(ctx, schema.Day(ref.From))
 		if err != nil {
 			return nil, err
 		}
-		if !referenced.has(ref) {
+		if s.lost.has(ref) {
+			gone[ref] = true
+		} else if !referenced.has(ref) {
 			unreferenced = append(unreferenced, ref)
 		}
 	}
@@ -153,7 +158,6 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 	}
 
 	var mu sync.Mutex
-	gone := map[model.ChunkRef]bool{}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(s.workers)
 	for _, ref := range unreferenced {

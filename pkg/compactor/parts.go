@@ -13,6 +13,7 @@ import (
 // buildParts builds the stores, and then the steps of a pass, which use the stores.
 func (c *Compactor) buildParts() {
 	c.writers = &writerDeps{
+		lost:     &lostChunks{},
 		cfg:      c.cfg,
 		periods:  c.deps.Periods,
 		chunks:   c.deps.Chunks,

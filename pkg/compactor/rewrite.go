@@ -168,6 +168,9 @@ type substitute struct {
 func (w *chunkWriter) replace(ctx context.Context, r rewriteRequest) (*substitute, error) {
 	c, err := w.open(ctx, r.name)
 	if c == nil {
+		if err == nil {
+			w.deps.lost.add(r.name.ChunkRef, w.deps.now())
+		}
 		return nil, err
 	}
 	s := &substitute{}

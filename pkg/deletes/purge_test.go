@@ -46,3 +46,16 @@ func TestPurgeFollowsProcessedRequests(t *testing.T) {
 		require.NoError(t, <-done)
 	})
 }
+
+func TestLostChunksAreFilteredUntilThePurge(t *testing.T) {
+	leader := newMember(t, objstoretest.NewMemory())
+	leader.cfg.PurgeAfter = time.Hour
+	request, _ := leader.request("acme", leader.add(t, `{app="a"}`, -time.Hour, 0))
+	require.NoError(t, leader.RecordRewritten(t.Context(), request.Parts, nil, nil, "lost"))
+	require.NoError(t, leader.MergeEvents(t.Context(), request.Parts, noFence))
+	for _, filtered := range []bool{true, false} {
+		leader.clock = leader.clock.Add(leader.cfg.Linger + 2*time.Hour - time.Second)
+		require.NoError(t, leader.Forget(t.Context(), leader.clock))
+		require.Equal(t, filtered, len(leader.PastFilters("acme", "lost")) > 0)
+	}
+}

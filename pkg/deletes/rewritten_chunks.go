@@ -31,6 +31,9 @@ type rewrite struct {
 	Chunks []byte `json:"chunks"`
 	// Emptied are the hashes of the chunks of which no line is left.
 	Emptied []byte `json:"emptied,omitempty"`
+	// Lost is set if some of the chunks are missing or damaged. These keep their rows, so readers find their cached
+	// copies until the caches are purged.
+	Lost bool `json:"lost,omitempty"`
 
 	key     string
 	chunks  map[uint64]struct{}
@@ -98,13 +101,13 @@ func (r *rewrite) ready(levels levelRules) error {
 
 // RecordRewritten records which chunks, by their content keys, were replaced by chunks without the lines that parts of one
 // tenant delete, and of which of them no line is left. Only the leader of the compactor may call it,
-// before it marks the parts as processed.
-func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, emptied []string) error {
+// before it marks the parts as processed. lost are the chunks that could not be read.
+func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, emptied []string, lost ...string) error {
 	if len(parts) == 0 {
 		return nil
 	}
 	r := &rewrite{Tenant: parts[0].Tenant, Created: s.now().UnixMilli(), Parts: slices.Clone(parts)}
-	r.Chunks = HashChunks(contentKeys)
+	r.Chunks, r.Lost = HashChunks(slices.Concat(contentKeys, lost)), len(lost) > 0
 	r.Emptied = HashChunks(emptied)
 	r.key = fmt.Sprintf("%s%s/%016x-%s-%d.json", replacedPrefix, r.Tenant, r.Created, parts[0].ID, parts[0].Number)
 	if err := r.ready(s.levelsOf); err != nil {
@@ -168,7 +171,8 @@ func (s *Store) Forget(ctx context.Context, before time.Time) error {
 		}
 	}()
 	for key, r := range s.replaced {
-		if r.Created >= oldest {
+		mayBeCached := r.Lost && r.Created+2*s.cfg.PurgeAfter.Milliseconds() >= oldest
+		if r.Created >= oldest || mayBeCached {
 			continue
 		}
 		if err := s.bucket.Delete(ctx, key); err != nil {
