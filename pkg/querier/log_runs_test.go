@@ -7,14 +7,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
-// TestLastHourIsOneRun checks that a log query of one hour is not cut at the full hour, and that a longer one is.
+func (f *front) withPeers(t *testing.T) func(*limits.Limits, *querier.Config, *querier.Deps) {
+	return func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) { d.Peers = newCrew(t, 2, f.src).peers(nil) }
+}
+
+// TestLastHourIsOneRun checks that a cluster does not cut a log query of one hour at the full hour.
 func TestLastHourIsOneRun(t *testing.T) {
 	f := newFront(t, nil)
 	f.now = f.now.Truncate(time.Hour).Add(40 * time.Minute)
@@ -28,6 +34,9 @@ func TestLastHourIsOneRun(t *testing.T) {
 		for _, direction := range []model.Direction{model.Forward, model.Backward} {
 			p := difftest.Params{Text: expr.String(), Expr: expr, Limit: 100, Direction: direction}
 			p.Start, p.End = f.now.Add(-length).UnixNano(), f.now.UnixNano()
+			f.use(t, nil, f.src)
+			require.EqualValues(t, 2, f.query(t, p).Stats.Subqueries, "without peers")
+			f.use(t, f.withPeers(t), f.src)
 			res := f.query(t, p)
 			require.Empty(t, sameValue(f.plain(t, p), res.Value))
 			require.Equal(t, runs, res.Stats.Subqueries, "%s, direction %v", length, direction)
@@ -44,7 +53,7 @@ func TestLastHourPassesTheLimitsThatItsSplitsPass(t *testing.T) {
 			f.add("a", f.now.Add(-ago).UnixNano(), "line")
 		}
 		longest := 40 * time.Minute
-		f.use(t, nil, &beforeSelect{Queryable: f.src, do: func(_ context.Context, sel logql.Selection) error {
+		f.use(t, f.withPeers(t), &beforeSelect{Queryable: f.src, do: func(_ context.Context, sel logql.Selection) error {
 			if sel.Interval.End-sel.Interval.Start > int64(longest) {
 				return engine.NamedError(engine.ErrorName(refusal), "refused")
 			}

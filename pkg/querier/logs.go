@@ -65,7 +65,8 @@ type logRun struct {
 
 func (l *logRun) result(interval int64) (engine.Result, error) {
 	var warnings []string
-	if fitOneRun(l.splits, interval) {
+	// Without peers a second run costs little, and a search that the first split completes reads less.
+	if hasPeers := l.spread != nil && !l.spread.isAlone(); hasPeers && fitOneRun(l.splits, interval) {
 		if res, err := l.inOneRun(); exceededCostLimit(err) == "" {
 			return res, err
 		}
