@@ -53,7 +53,8 @@ func TestLastHourPassesTheLimitsThatItsSplitsPass(t *testing.T) {
 			f.add("a", f.now.Add(-ago).UnixNano(), "line")
 		}
 		longest := 40 * time.Minute
-		f.use(t, f.withPeers(t), &beforeSelect{Queryable: f.src, do: func(_ context.Context, sel logql.Selection) error {
+		peers := f.withPeers(t)
+		f.use(t, peers, &beforeSelect{Queryable: f.src, do: func(_ context.Context, sel logql.Selection) error {
 			if sel.Interval.End-sel.Interval.Start > int64(longest) {
 				return engine.NamedError(engine.ErrorName(refusal), "refused")
 			}

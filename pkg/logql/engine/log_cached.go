@@ -308,7 +308,8 @@ func (r *logReader) takeCached(b *cachedBlock) (bytes int64, _ error) {
 // processCached is pipeline.Stream.Process for a cached entry, whose metadata is in r.meta.
 func (r *logReader) processCached(b *cachedBlock, e *blockcache.Entry) (line []byte, res *pipeline.Result, ok bool) {
 	if b.results != nil {
-		if res = b.results.Get(e); res != nil {
+		res = b.results.Get(e)
+		if res != nil {
 			return e.Line, res, true
 		}
 	}
