@@ -68,7 +68,9 @@ func worldOfManySeries(t *testing.T, moved string) *world {
 		d.Peers.Excused, d.Peers.Shares = func() bool { return true }, nil
 		call := d.Peers.Call
 		d.Peers.Call = func(ctx context.Context, member string, req []byte) ([]byte, error) {
-			return call(membudget.With(ctx, nil), member, req) // Other members have their own memory.
+			theirs := membudget.New(1<<30, 1<<30).Open() // Other members have their own memory.
+			defer theirs.Close()
+			return call(membudget.With(ctx, theirs), member, req)
 		}
 	})
 	for i := range 400 {
