@@ -29,7 +29,7 @@ const (
 )
 
 // logs evaluates a log query split by split in the order of its direction, until the limit is reached: at first one
-// split's length, then as many as the lines so far suggest (nextBatch). Splits that the cache knows to be empty are
+// split, then as many as the lines so far suggest (nextBatch). Splits that are empty according to the cache are
 // skipped. A query that thins out its lines is not split, since each line that it leaves depends on the one before.
 func (r *request) logs(p engine.LogRequest) (engine.Result, error) {
 	query, ok := p.Expr.(*syntax.LogQuery)
@@ -47,7 +47,7 @@ func (r *request) logs(p engine.LogRequest) (engine.Result, error) {
 	l.cache = r.openResultsCache(r.q.deps.Caches.Results, model.Interval{
 		Start: min(first.number, last.number) * interval, End: (max(first.number, last.number) + 1) * interval,
 	}, r.lim.MaxCacheFreshnessPerQuery, "log", query.String(), number(interval))
-	return l.result(interval)
+	return l.result()
 }
 
 // logRun is a log query under way.
@@ -63,14 +63,8 @@ type logRun struct {
 	opened model.Interval
 }
 
-func (l *logRun) result(interval int64) (engine.Result, error) {
+func (l *logRun) result() (engine.Result, error) {
 	var warnings []string
-	// Without peers a second run costs little, and a search that the first split completes reads less.
-	if hasPeers := l.spread != nil && !l.spread.isAlone(); hasPeers && fitOneRun(l.splits, interval) {
-		if res, err := l.inOneRun(); exceededCostLimit(err) == "" {
-			return res, err
-		}
-	}
 	for size := 1; len(l.splits) > 0; {
 		batch, left, before := l.splits[:min(size, len(l.splits))], l.left, l.stats
 		parts := len(l.parts)
@@ -98,20 +92,6 @@ func (l *logRun) result(interval int64) (engine.Result, error) {
 	}
 	streams := joinLogs(l.parts)
 	return engine.Result{Value: streams, Warnings: warnings}, nil
-}
-
-// inOneRun reads both splits at once. That may exceed a limit which they pass one after the other, so a failure gives
-// back what it has taken of the query's bytes and memory.
-func (l *logRun) inOneRun() (engine.Result, error) {
-	budget, memory := l.engine.Budget, l.engine.Memory
-	readBefore, heldBefore := budget.BytesRead(), memory.Held()
-	_, warnings, err := l.batch(l.splits)
-	if err != nil {
-		_ = budget.Read(readBefore-budget.BytesRead(), engine.Limits{}) // It fails only with a limit.
-		memory.Give(max(memory.Held()-heldBefore, 0))
-		return engine.Result{}, err
-	}
-	return engine.Result{Value: joinLogs(l.parts), Warnings: warnings}, nil
 }
 
 // batchOutcome is what the run of some splits has met.

@@ -101,13 +101,3 @@ func splitInterval(span model.Interval, length int64, d model.Direction) []timeS
 	}
 	return out
 }
-
-// fitOneRun reports whether a log query has two splits that together have about the length of one, as the last hour
-// nearly always has. One run is cheaper then, because each run pays for all streams on all members.
-func fitOneRun(splits []timeSplit, length int64) bool {
-	if len(splits) != 2 {
-		return false
-	}
-	total := splits[0].to - splits[0].from + splits[1].to - splits[1].from
-	return total-length <= length/8
-}
