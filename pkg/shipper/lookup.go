@@ -209,18 +209,48 @@ func (v *tableView) find(ctx context.Context, q series.Query) ([]schema.Series, 
 	if err != nil {
 		return nil, err
 	}
-	lists := make([][]schema.Series, 0, len(sets))
-	for _, s := range sets {
-		matched, err := s.Match(q)
-		if err != nil {
+	matched := make([][]uint32, len(sets))
+	for i, s := range sets {
+		if matched[i], err = s.Match(q); err != nil {
 			return nil, err
 		}
-		if err := leaseSeries(ctx, len(matched)); err != nil {
+		if err := leaseSeries(ctx, len(matched[i])); err != nil {
 			return nil, err
 		}
-		lists = append(lists, s.At(matched))
 	}
-	return schema.MergeSeries(lists...), nil
+	return series.Union(sets, matched), nil
+}
+
+// boltSeries is series for the files of boltdb-shipper.
+func (v *tableView) boltSeries(ctx context.Context, q series.Query, from, through int64) ([]schema.Series, error) {
+	var cached []*series.ChunkRows
+	var uncached []tableFile
+	for _, f := range v.files {
+		if rows, ok := v.decoded.rows.find(fileKey{f.path, v.tenant}); !ok {
+			uncached = append(uncached, f)
+		} else if rows.Overlaps(from, through) {
+			cached = append(cached, rows)
+		}
+	}
+	if len(cached)+len(uncached) == 0 {
+		return nil, ctx.Err()
+	}
+	// All files count here: the labels of a stream need not be in the file that has its chunk.
+	found, err := v.find(ctx, q)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	v.metrics.rowStreams.WithLabelValues("cached").Add(float64(len(cached) * len(found)))
+	series.SetChunks(found, cached, from, through)
+	for _, f := range uncached {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if err := v.chunks(f, from, through, found); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(found, func(s schema.Series) bool { return len(s.Chunks) == 0 }), nil
 }
 
 const (
@@ -366,21 +396,9 @@ func (s scope) selectSpans(ctx context.Context, tenant string, sel logql.Selecti
 // series returns the matching streams that have chunks which overlap the milliseconds [from, through], with these
 // chunks.
 func (v *tableView) series(ctx context.Context, q series.Query, from, through int64) ([]schema.Series, error) {
-	found, err := v.find(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	for _, f := range v.files {
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		if err := v.chunks(f, from, through, found); err != nil {
-			return nil, err
-		}
-	}
-	found = slices.DeleteFunc(found, func(s schema.Series) bool { return len(s.Chunks) == 0 })
-	if len(v.tsdbFiles) == 0 {
-		return found, nil
+	found, err := v.boltSeries(ctx, q, from, through)
+	if err != nil || len(v.tsdbFiles) == 0 {
+		return found, err
 	}
 	lists := [][]schema.Series{found}
 	for i := range v.tsdbFiles {

@@ -2,6 +2,8 @@ package series
 
 import (
 	"fmt"
+	"iter"
+	"math"
 	"sort"
 
 	"logstore/pkg/format/boltindex"
@@ -17,6 +19,9 @@ type ChunkRows struct {
 	// schema.SortChunks.
 	ends   []uint32
 	chunks []chunkRow
+	// first and last bound all chunks, in milliseconds.
+	first int64
+	last  int64
 }
 
 // chunkRow is a schema.ChunkName without the tenant. It is smaller and has no pointers for the garbage collector to
@@ -49,13 +54,14 @@ func (w *ChunkRows) name(r *chunkRow) schema.ChunkName {
 
 // ReadChunkRows reads the chunk rows of a tenant and day in a file.
 func ReadChunkRows(f *boltindex.File, tenant string, day int64) (*ChunkRows, error) {
-	w := &ChunkRows{tenant: tenant}
+	w := &ChunkRows{tenant: tenant, first: math.MaxInt64, last: math.MinInt64}
 	var chunks []schema.ChunkName // of the last stream
 	end := func() {
 		if len(chunks) == 0 {
 			return
 		}
 		for _, c := range schema.SortChunks(chunks) {
+			w.first, w.last = min(w.first, c.From), max(w.last, c.Through)
 			w.chunks = append(w.chunks, chunkRow{
 				c.Fingerprint, c.From, c.Through, c.Checksum, c.KB, c.Entries, c.Layout, c.Sized,
 			})
@@ -94,42 +100,104 @@ func ReadChunkRows(f *boltindex.File, tenant string, day int64) (*ChunkRows, err
 // tight returns a copy without spare capacity.
 func tight[T any](s []T) []T { return append(make([]T, 0, len(s)), s...) }
 
-// AddTo adds to series, ascending by id, their chunks that overlap the milliseconds [from, through]. It intersects the
-// two sorted lists of streams by galloping search.
+// Overlaps reports whether a chunk may overlap the milliseconds [from, through].
+func (w *ChunkRows) Overlaps(from, through int64) bool { return w.last >= from && w.first <= through }
+
+func (r *chunkRow) overlaps(from, through int64) bool { return r.through >= from && r.from <= through }
+
+// AddTo adds to series, ascending by id, their chunks that overlap the milliseconds [from, through].
 func (w *ChunkRows) AddTo(series []schema.Series, from, through int64) {
 	var slab []schema.ChunkName
-	for i, k := 0, 0; ; i, k = i+1, k+1 {
-		for {
-			if i == len(series) || k == len(w.ids) {
-				return
-			}
-			order := series[i].ID.Compare(&w.ids[k])
-			if order == 0 {
-				break
-			}
-			if order < 0 {
-				i += gallop(len(series)-i, func(n int) bool { return series[i+n].ID.Compare(&w.ids[k]) >= 0 })
-			} else {
-				k += gallop(len(w.ids)-k, func(n int) bool { return w.ids[k+n].Compare(&series[i].ID) >= 0 })
-			}
-		}
-		begin := uint32(0)
-		if k > 0 {
-			begin = w.ends[k-1]
-		}
-		rows := w.chunks[begin:w.ends[k]]
+	for i, k := range w.common(series) {
+		rows := w.rowsOf(k)
 		if len(rows) > cap(slab)-len(slab) {
 			const most = 256
 			slab = make([]schema.ChunkName, 0, max(len(rows), min(len(rows)*min(len(series)-i, len(w.ids)-k), most)))
 		}
 		first := len(slab)
-		for n := range rows {
-			if rows[n].through >= from && rows[n].from <= through {
-				slab = append(slab, w.name(&rows[n]))
-			}
-		}
+		slab = w.appendNames(slab, rows, from, through)
 		if found := slab[first:len(slab):len(slab)]; len(found) > 0 {
 			addChunks(&series[i], found)
+		}
+	}
+}
+
+// SetChunks is AddTo of several files, for series that have no chunks yet. It counts the chunks first, so that the list
+// of a stream does not grow with each file.
+func SetChunks(series []schema.Series, files []*ChunkRows, from, through int64) {
+	if len(files) < 2 {
+		for _, w := range files {
+			w.AddTo(series, from, through)
+		}
+		return
+	}
+	type pair struct{ inSeries, inFile uint32 }
+	pairs, counts, total := make([][]pair, len(files)), make([]uint32, len(series)), 0
+	for f, w := range files {
+		pairs[f] = make([]pair, 0, min(len(series), len(w.ids)))
+		for i, k := range w.common(series) {
+			if n := countOverlapping(w.rowsOf(k), from, through); n > 0 {
+				pairs[f] = append(pairs[f], pair{inSeries: uint32(i), inFile: uint32(k)})
+				counts[i] += uint32(n)
+				total += n
+			}
+		}
+	}
+	slab := make([]schema.ChunkName, total)
+	for i, n := range counts {
+		if n > 0 {
+			series[i].Chunks, slab = slab[:0:n], slab[n:]
+		}
+	}
+	for f, w := range files {
+		for _, p := range pairs[f] {
+			s := &series[p.inSeries]
+			s.Chunks = w.appendNames(s.Chunks, w.rowsOf(int(p.inFile)), from, through)
+		}
+	}
+}
+
+func countOverlapping(rows []chunkRow, from, through int64) (count int) {
+	for n := range rows {
+		if rows[n].overlaps(from, through) {
+			count++
+		}
+	}
+	return count
+}
+
+func (w *ChunkRows) appendNames(dst []schema.ChunkName, rows []chunkRow, from, through int64) []schema.ChunkName {
+	for n := range rows {
+		if rows[n].overlaps(from, through) {
+			dst = append(dst, w.name(&rows[n]))
+		}
+	}
+	return dst
+}
+
+// rowsOf returns the rows of the stream at a position in ids.
+func (w *ChunkRows) rowsOf(k int) []chunkRow {
+	if k == 0 {
+		return w.chunks[:w.ends[0]]
+	}
+	return w.chunks[w.ends[k-1]:w.ends[k]]
+}
+
+// common yields the positions in series and in ids of the streams that both have. It intersects the two sorted lists by
+// galloping search.
+func (w *ChunkRows) common(series []schema.Series) iter.Seq2[int, int] {
+	return func(yield func(int, int) bool) {
+		for i, k := 0, 0; i < len(series) && k < len(w.ids); {
+			switch order := series[i].ID.Compare(&w.ids[k]); {
+			case order < 0:
+				i += gallop(len(series)-i, func(n int) bool { return series[i+n].ID.Compare(&w.ids[k]) >= 0 })
+			case order > 0:
+				k += gallop(len(w.ids)-k, func(n int) bool { return w.ids[k+n].Compare(&series[i].ID) >= 0 })
+			case yield(i, k):
+				i, k = i+1, k+1
+			default:
+				return
+			}
 		}
 	}
 }

@@ -95,6 +95,12 @@ func TestAllWaysFindTheSameChunks(t *testing.T) {
 	rows.AddTo(got, from, through)
 	require.Equal(t, want, got, "from the rows in memory")
 
+	got = set.At(matched)
+	SetChunks(got, []*ChunkRows{rows, rows}, from, through)
+	require.Equal(t, want, schema.MergeSeries(got), "from the rows of two files")
+	require.True(t, rows.Overlaps(0, dayStart) && rows.Overlaps(dayStart+2999, dayStart+3000))
+	require.False(t, rows.Overlaps(0, dayStart-1) || rows.Overlaps(dayStart+3000, dayStart+3000))
+
 	var cached *TSDBStreams
 	for _, decodes := range []int{len(want), 0} {
 		var decoded TSDBStreams
