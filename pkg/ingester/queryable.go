@@ -41,6 +41,9 @@ func (i *Ingester) find(ctx context.Context, sel logql.Selection) ([]*stream, er
 // selectedStreamBytes is about what a stream takes in the result of Select, with the one chunk that most have.
 const selectedStreamBytes = 200
 
+// viewsAtOnce is how many views Select allocates together once the expected ones are used up.
+const viewsAtOnce = 32
+
 // Select returns the streams with entries in memory, in closed and open chunks.
 func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	ctx, span := trace.Start(ctx, "ingester select")
@@ -70,11 +73,15 @@ func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Str
 		shared.wanted = allTime
 	}
 	for _, s := range found {
-		begin := len(views)
-		if views = appendViews(views, s, &sel); len(views) == begin {
+		// Chunks point to the earlier views, so a copy of these would be garbage.
+		if views = views[len(views):]; cap(views) == 0 {
+			views = make([]chunkView, 0, min(len(found), viewsAtOnce))
+		}
+		if views = appendViews(views, s, &sel); len(views) == 0 {
 			continue
 		}
-		for k := begin; k < len(views); k++ {
+		begin := len(chunks)
+		for k := range views {
 			views[k].selection = shared
 			chunks = append(chunks, &views[k])
 		}

@@ -20,6 +20,8 @@ const (
 	inlineTotal = 32 << 20
 	// selectMessage is the approximate size of a message of streams.
 	selectMessage = 256 << 10
+	// encodedStreamBytes is about the size of a stream's labels with some slices.
+	encodedStreamBytes = 384
 )
 
 // selectEncoder gathers streams into messages.
@@ -47,7 +49,8 @@ type selectEncoder struct {
 	lackingRoom int
 }
 
-func (e *selectEncoder) stream(s *logql.Stream) error {
+// stream appends a stream. left counts it and the streams that follow.
+func (e *selectEncoder) stream(s *logql.Stream, left int) error {
 	e.chunks = e.chunks[:0]
 	e.findMostlyHeld(s.Chunks)
 	count := 0
@@ -64,7 +67,7 @@ func (e *selectEncoder) stream(s *logql.Stream) error {
 		return e.ctx.Err()
 	}
 	if len(e.b) == 0 {
-		e.b = append(e.b, formatVersion, messageStreams)
+		e.b = append(make([]byte, 0, min(left*encodedStreamBytes, selectMessage*9/8)), formatVersion, messageStreams)
 	}
 	e.b = binary.AppendUvarint(appendLabels(e.b, s.Labels), uint64(count))
 	if e.b = append(e.b, e.chunks...); len(e.b) >= selectMessage {

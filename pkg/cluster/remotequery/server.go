@@ -94,7 +94,7 @@ func (h *handlers) sendSelection(ctx context.Context, sel logql.Selection, e *se
 	}
 	streams = sel.Share.Keep(streams)
 	for i := range streams {
-		if err := e.stream(&streams[i]); err != nil {
+		if err := e.stream(&streams[i], len(streams)-i); err != nil {
 			return err
 		}
 	}
