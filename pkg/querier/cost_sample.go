@@ -61,8 +61,9 @@ func (r reading) pipeline() (*pipeline.Pipeline, error) {
 // sampledChunk is a chunk in the bucket with the labels of its stream.
 type sampledChunk struct {
 	chunk  logql.LazyChunk
-	ref    model.ChunkRef
 	labels labels.Labels
+	// from is the first millisecond of the chunk.
+	from int64
 }
 
 func chunksIn(streams []logql.Stream) (total int) {
@@ -84,7 +85,7 @@ func sampleChunks(streams []logql.Stream, oneDay bool) []sampledChunk {
 				continue
 			}
 			if ref, ok := c.Ref(); ok {
-				candidates = append(candidates, sampledChunk{c, ref, streams[i].Labels})
+				candidates = append(candidates, sampledChunk{chunk: c, labels: streams[i].Labels, from: ref.From})
 			}
 		}
 	}
@@ -92,13 +93,13 @@ func sampleChunks(streams []logql.Stream, oneDay bool) []sampledChunk {
 		return nil
 	}
 
-	slices.SortFunc(candidates, func(a, b sampledChunk) int { return cmp.Compare(a.ref.From, b.ref.From) })
-	var sample []sampledChunk
+	slices.SortFunc(candidates, func(a, b sampledChunk) int { return cmp.Compare(a.from, b.from) })
+	sample := make([]sampledChunk, 0, min(len(candidates), sampleGroups*sampleGroupSize))
 	for g := range sampleGroups {
 		third := candidates[g*len(candidates)/sampleGroups : (g+1)*len(candidates)/sampleGroups]
 		group := third[max(len(third)-sampleGroupSize, 0)/2:][:min(len(third), sampleGroupSize)]
 		for _, c := range group {
-			if !oneDay || schema.Day(c.ref.From) == schema.Day(group[len(group)/2].ref.From) {
+			if !oneDay || schema.Day(c.from) == schema.Day(group[len(group)/2].from) {
 				sample = append(sample, c)
 			}
 		}
@@ -135,15 +136,17 @@ func (r *request) sampleBytes(
 	planner := blockplan.New(blockplan.Needs{First: span.Start, Last: span.End - 1, Pipeline: pipe})
 	var bytes, chunks float64
 	for i := range sample {
-		first, last := sample[i].ref.Bounds()
+		first, last := sample[i].chunk.Bounds()
 		chunks += share(first, last, span)
 	}
 
 	// A search for an ID reads the filters of hardly any chunk, and neither must its sample.
-	sample = slices.DeleteFunc(sample, func(c sampledChunk) bool { return planner.LacksIDs(ctx, c.labels, c.chunk) })
+	sample = slices.DeleteFunc(sample, func(c sampledChunk) bool {
+		return planner.ReadsNoLines(c.labels, c.chunk) || planner.LacksIDs(ctx, c.labels, c.chunk)
+	})
 	refs := make([]model.ChunkRef, len(sample))
 	for i := range sample {
-		refs[i] = sample[i].ref
+		refs[i], _ = sample[i].chunk.Ref()
 	}
 	var pins mapped.Pins
 	defer pins.Release()

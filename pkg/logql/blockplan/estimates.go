@@ -25,6 +25,16 @@ func (p *Planner) BytesToRead(stream labels.Labels, index *skipindex.ChunkIndex)
 	return bytes
 }
 
+// ReadsNoLines reports whether a cached skip index shows that the query needs no line of a chunk. It decodes nothing.
+func (p *Planner) ReadsNoLines(stream labels.Labels, c logql.LazyChunk) (none bool) {
+	if p.needs.Pipeline.MetadataOnly() {
+		_, none = c.BlockStats()
+	} else if predicates := p.predicates(stream); len(predicates) > 0 {
+		_, none = c.CanSkip(predicates, p.needs.First, p.needs.Last)
+	}
+	return none
+}
+
 // MayMatch reports whether a chunk lacks a skip index, or has a block that neither the query nor its searches skip.
 func (p *Planner) MayMatch(
 	ctx context.Context, stream labels.Labels, c logql.LazyChunk, searches *pipeline.BlockFilter,
