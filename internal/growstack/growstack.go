@@ -13,5 +13,16 @@ func reserve(use bool) {
 	}
 }
 
+// GrowLarge makes the stack of the calling goroutine at least 64 KB large.
+func GrowLarge() { reserveLarge(false) }
+
+//go:noinline
+func reserveLarge(use bool) {
+	if use {
+		var frame [32 << 10]byte
+		keep(frame[:])
+	}
+}
+
 //go:noinline
 func keep([]byte) {}

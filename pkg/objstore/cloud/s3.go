@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"logstore/internal/growstack"
 	"logstore/pkg/objstore"
 )
 
@@ -33,6 +34,13 @@ type s3Bucket struct {
 }
 
 func (b *s3Bucket) check(key string) error { return objstore.CheckKey(key) }
+
+// beginAttempt prepares one call of the SDK. The call is about a hundred frames deep, so the stack grows beforehand,
+// while it has few frames to move.
+func (b *s3Bucket) beginAttempt(ctx context.Context) (context.Context, *idleTimeout) {
+	growstack.GrowLarge()
+	return newIdleTimeout(ctx, b.stallTimeout)
+}
 
 func (b *s3Bucket) putObject(ctx context.Context, key string, body []byte, create bool) error {
 	if !create {
@@ -54,7 +62,7 @@ func (b *s3Bucket) putObject(ctx context.Context, key string, body []byte, creat
 }
 
 func (b *s3Bucket) put(ctx context.Context, key string, body []byte, ifNoneMatch *string) error {
-	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	attempt, dog := b.beginAttempt(ctx)
 	defer dog.stop()
 	content := bytes.NewReader(body)
 	sum := md5.Sum(body) //nolint:gosec // Buckets with Object Lock need a checksum, and all servers support this one.
@@ -92,7 +100,7 @@ func (b *s3Bucket) put(ctx context.Context, key string, body []byte, ifNoneMatch
 }
 
 func (b *s3Bucket) getObject(ctx context.Context, key, part string) (*objectBody, error) {
-	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	attempt, dog := b.beginAttempt(ctx)
 	defer dog.stop()
 	in := &s3.GetObjectInput{Bucket: &b.bucket, Key: &key}
 	if part != "" {
@@ -117,7 +125,7 @@ func (b *s3Bucket) getObject(ctx context.Context, key, part string) (*objectBody
 }
 
 func (b *s3Bucket) statObject(ctx context.Context, key string) (objstore.ObjectInfo, error) {
-	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	attempt, dog := b.beginAttempt(ctx)
 	defer dog.stop()
 	out, err := b.client.HeadObject(attempt, &s3.HeadObjectInput{Bucket: &b.bucket, Key: &key}, b.home.option)
 	if err != nil {
@@ -131,7 +139,7 @@ func (b *s3Bucket) statObject(ctx context.Context, key string) (objstore.ObjectI
 }
 
 func (b *s3Bucket) deleteObject(ctx context.Context, key string) error {
-	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	attempt, dog := b.beginAttempt(ctx)
 	defer dog.stop()
 	if _, err := b.client.DeleteObject(attempt, &s3.DeleteObjectInput{Bucket: &b.bucket, Key: &key}, b.home.option); err != nil {
 		return b.failed(ctx, attempt, err)

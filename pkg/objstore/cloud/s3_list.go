@@ -26,7 +26,7 @@ func (b *s3Bucket) ListPage(ctx context.Context, l objstore.PageRequest) (objsto
 	if after, ok := strings.CutPrefix(l.Token, afterMark); ok || b.first.Load() {
 		return b.listFirst(ctx, l, after)
 	}
-	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	attempt, dog := b.beginAttempt(ctx)
 	defer dog.stop()
 	in := &s3.ListObjectsV2Input{Bucket: &b.bucket, Prefix: &l.Prefix}
 	if l.Dirs {
@@ -56,7 +56,7 @@ func refusesKind(e *objstore.RequestError) bool {
 
 // listFirst requests a page with version 1 of ListObjects.
 func (b *s3Bucket) listFirst(ctx context.Context, l objstore.PageRequest, after string) (objstore.Page, error) {
-	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	attempt, dog := b.beginAttempt(ctx)
 	defer dog.stop()
 	in := &s3.ListObjectsInput{Bucket: &b.bucket, Prefix: &l.Prefix}
 	if l.Dirs {
