@@ -397,6 +397,7 @@ func TestPeersCountTheBlocksOfAnExportOnce(t *testing.T) {
 			f.use(t, func(l *limits.Limits, _ *querier.Config, d *querier.Deps) {
 				l.MaxQueryBytesRead, d.Memory, d.Peers = maxBytes, f.memory, peers.peers(&f.source)
 				d.Peers.Excused = func() bool { return true }
+				giveOwnMemory(&d.Peers)
 			}, &f.source)
 			f.all.Text, f.all.Expr = `{app=~".+"} != "x"`, nil
 			require.NoError(t, f.all.Parse())

@@ -66,12 +66,7 @@ func worldOfManySeries(t *testing.T, moved string) *world {
 		l.MaxQuerySeries = 5
 		d.Memory, d.Caches = membudget.New(1<<30, 512<<10), querier.Caches{}
 		d.Peers.Excused, d.Peers.Shares = func() bool { return true }, nil
-		call := d.Peers.Call
-		d.Peers.Call = func(ctx context.Context, member string, req []byte) ([]byte, error) {
-			theirs := membudget.New(1<<30, 1<<30).Open() // Other members have their own memory.
-			defer theirs.Close()
-			return call(membudget.With(ctx, theirs), member, req)
-		}
+		giveOwnMemory(&d.Peers)
 	})
 	for i := range 400 {
 		var e refeval.Entry
@@ -176,4 +171,14 @@ func TestStreamsArriveDuringTheQuery(t *testing.T) {
 	arrive()
 	w.compare(t, "t", p)
 	require.Len(t, moved, 1, "streams have arrived twice")
+}
+
+// giveOwnMemory keeps peers in this process from drawing on the account of the query that calls them.
+func giveOwnMemory(peers *querier.Peers) {
+	call := peers.Call
+	peers.Call = func(ctx context.Context, member string, req []byte) ([]byte, error) {
+		theirs := membudget.New(1<<30, 1<<30).Open()
+		defer theirs.Close()
+		return call(membudget.With(ctx, theirs), member, req)
+	}
 }

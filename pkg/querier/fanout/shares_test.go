@@ -301,10 +301,11 @@ func TestMembersSendAnswers(t *testing.T) {
 	ofReader := c.reader.Shares(ctx, all, c.addrs, false)
 	require.Len(t, ofReader, 3)
 
-	sent := c.sent.Load()
+	calls := c.fetches(t)
+	require.Positive(t, calls)
 	all[0].Interval.Start += int64(time.Minute)
 	require.Equal(t, shares, c.members[0].Shares(ctx, all, c.addrs, false))
-	require.Less(t, c.sent.Load()-sent, int64(4*streams), "the next refresh asks for no sizes")
+	require.Equal(t, calls, c.fetches(t), "the next refresh asks for no sizes")
 
 	for _, test := range []struct {
 		stages string
