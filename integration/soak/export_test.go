@@ -10,19 +10,6 @@ import (
 	"logstore/integration/harness"
 )
 
-const exportConfig = `
-auth_enabled: false
-common:
-  path_prefix: {{DIR}}
-  replication_factor: 1
-  ring: {kvstore: {store: inmemory}}
-schema_config:
-  configs:
-    - {from: 2020-01-01, store: boltdb-shipper, object_store: s3, schema: v11, index: {prefix: index_, period: 24h}}
-storage_config:
-  aws: {s3: "{{S3}}", s3forcepathstyle: true, insecure: true}
-`
-
 // TestLargeExport reads ten million lines of 1,000 streams from a bucket through a member with 512 MiB, while pushes
 // and other queries go on.
 func TestLargeExport(t *testing.T) {
@@ -30,7 +17,7 @@ func TestLargeExport(t *testing.T) {
 	_, _, bucket := harness.StartS3(t, 1)
 	start := func(memory string) *harness.Process {
 		dir := t.TempDir()
-		config := "-config.file=" + harness.WriteConfig(t, dir, exportConfig, "{{S3}}", bucket)
+		config := "-config.file=" + harness.WriteConfig(t, dir, inS3("boltdb-shipper", "v11"), "{{S3}}", bucket)
 		p := harness.NewProcess(t, dir, append([]string{config}, harness.Unlimited...)...)
 		p.Env = []string{"GOMEMLIMIT=" + memory}
 		p.Start()

@@ -24,17 +24,7 @@ import (
 )
 
 // oneMonth is the configuration of a store in S3 that accepts logs of the last thirty days. Results are not cached.
-const oneMonth = `
-auth_enabled: false
-common:
-  path_prefix: {{DIR}}
-  replication_factor: 1
-  ring: {kvstore: {store: inmemory}}
-schema_config:
-  configs:
-    - {from: 2020-01-01, store: boltdb-shipper, object_store: s3, schema: v13, index: {prefix: index_, period: 24h}}
-storage_config:
-  aws: {s3: "{{S3}}", s3forcepathstyle: true, insecure: true}
+var oneMonth = inS3("boltdb-shipper", "v13") + `
 ingester: {chunk_retain_period: 0s, chunk_block_size: {{BLOCK}}, chunk_idle_period: 24h, max_chunk_age: 168h, sync_period: 0s}
 compactor: {compaction_interval: {{EVERY}}}
 query_range: {cache_results: false}

@@ -20,17 +20,7 @@ import (
 )
 
 // wholeMonthConfig is a store in S3 with defaults, except that it accepts old lines and does not cache results.
-const wholeMonthConfig = `
-auth_enabled: false
-common:
-  path_prefix: {{DIR}}
-  replication_factor: 1
-  ring: {kvstore: {store: inmemory}}
-schema_config:
-  configs:
-    - {from: 2020-01-01, store: tsdb, object_store: s3, schema: v13, index: {prefix: index_, period: 24h}}
-storage_config:
-  aws: {s3: "{{S3}}", s3forcepathstyle: true, insecure: true}
+var wholeMonthConfig = inS3("tsdb", "v13") + `
 compactor: {compaction_interval: {{EVERY}}}
 query_range: {cache_results: false}
 logstore: {merge_chunks_after: {{MERGE}}}
