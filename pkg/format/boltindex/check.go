@@ -166,8 +166,8 @@ func (c *checker) page(id uint64) ([]byte, pageHeader, error) {
 func checkElements(page []byte, leaf bool, count int, within keyRange) error {
 	var last []byte
 	for i := range count {
-		e, err := readElement(page, leaf, i)
-		if err != nil {
+		var e element
+		if err := e.read(page, leaf, i); err != nil {
 			return err
 		}
 		switch {
@@ -186,8 +186,8 @@ func checkElements(page []byte, leaf bool, count int, within keyRange) error {
 
 func (c *checker) children(page []byte, count, depth int, within keyRange, buckets bool) error {
 	for i := range count {
-		e, err := readElement(page, false, i)
-		if err != nil {
+		var e element
+		if err := e.read(page, false, i); err != nil {
 			return err
 		}
 		below := keyRange{low: e.key, high: within.high}
@@ -195,8 +195,8 @@ func (c *checker) children(page []byte, count, depth int, within keyRange, bucke
 			below.low = within.low
 		}
 		if i+1 < count {
-			next, err := readElement(page, false, i+1)
-			if err != nil {
+			var next element
+			if err := next.read(page, false, i+1); err != nil {
 				return err
 			}
 			below.high = next.key
@@ -211,8 +211,8 @@ func (c *checker) children(page []byte, count, depth int, within keyRange, bucke
 // buckets checks the trees of the buckets that a page names.
 func (c *checker) buckets(page []byte, count, depth int) error {
 	for i := range count {
-		e, err := readElement(page, true, i)
-		if err != nil {
+		var e element
+		if err := e.read(page, true, i); err != nil {
 			return err
 		}
 		if !e.bucket {
@@ -221,6 +221,7 @@ func (c *checker) buckets(page []byte, count, depth int) error {
 		if len(e.value) < bucketSize {
 			return fmt.Errorf("%w: the header of bucket %q is cut", ErrCorrupt, e.key)
 		}
+		var err error
 		if root := binary.LittleEndian.Uint64(e.value); root != 0 {
 			err = c.tree(root, depth+1, keyRange{}, false)
 		} else {

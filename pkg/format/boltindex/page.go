@@ -132,13 +132,12 @@ type element struct {
 	child uint64
 }
 
-// readElement returns element i of a page, and an error if it is not within the page.
-func readElement(page []byte, leaf bool, i int) (element, error) {
+// read sets e to element i of a page. It returns an error if the element is not within the page.
+func (e *element) read(page []byte, leaf bool, i int) error {
 	at := pageHeaderSize + i*elementSize
 	if at+elementSize > len(page) {
-		return element{}, fmt.Errorf("%w: element %d is outside of its page", ErrCorrupt, i)
+		return fmt.Errorf("%w: element %d is outside of its page", ErrCorrupt, i)
 	}
-	var e element
 	var pos, keyLen, valueLen uint64
 	if leaf {
 		e.bucket = binary.LittleEndian.Uint32(page[at:])&elementBucket != 0
@@ -152,9 +151,9 @@ func readElement(page []byte, leaf bool, i int) (element, error) {
 	}
 	begin := uint64(at) + pos
 	if keyLen == 0 || begin+keyLen+valueLen > uint64(len(page)) {
-		return element{}, fmt.Errorf("%w: the key of element %d is outside of its page", ErrCorrupt, i)
+		return fmt.Errorf("%w: the key of element %d is outside of its page", ErrCorrupt, i)
 	}
 	e.key = page[begin : begin+keyLen]
 	e.value = page[begin+keyLen : begin+keyLen+valueLen]
-	return e, nil
+	return nil
 }
