@@ -182,3 +182,37 @@ func TestCopyOfLostChunkIsErased(t *testing.T) {
 		})
 	}
 }
+
+// TestLateCopyOfLostChunk puts the bundles back after a delete request, as a hung member does, and changes the leader.
+func TestLateCopyOfLostChunk(t *testing.T) {
+	for name, recorded := range map[string]bool{"the loss is recorded": true, "as after 0.9.0": false} {
+		t.Run(name, func(t *testing.T) {
+			j := newCopiedJobs(t)
+			require.NoError(t, os.Remove(j.holders(jobSecret)[0]))
+			bundles, late := filepath.Join(j.dir, "bucket", skipstore.BundlePrefix), filepath.Join(j.dir, "late")
+			require.NoError(t, os.CopyFS(late, os.DirFS(bundles)))
+			j.start("", "", "1s")
+			j.deleteSecret()
+			require.NoError(t, j.Stop())
+
+			require.NoError(t, os.RemoveAll(bundles))
+			require.NoError(t, os.Rename(late, bundles))
+			if !recorded {
+				require.NoError(t, os.RemoveAll(filepath.Join(j.dir, "bucket/__logstore__/deletes/replaced")))
+			}
+			j.start("", "", "1s")
+			for range 3 { // From the bundle, and then from the cache.
+				lines := j.lines()
+				require.NotContains(t, lines, jobSecret)
+				require.GreaterOrEqual(t, len(lines), 2*jobRuns-2)
+				params := url.Values{"query": {`count_over_time({app="job"} |= "alice" [5d])`}}
+				_, counts, err := j.Get("/loki/api/v1/query?" + params.Encode())
+				require.NoError(t, err)
+				require.Contains(t, counts, `"result":[]`)
+			}
+			if recorded {
+				j.waitErased()
+			}
+		})
+	}
+}

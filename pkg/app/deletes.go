@@ -10,6 +10,7 @@ import (
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql"
 	"logstore/pkg/objstore"
+	"logstore/pkg/store"
 )
 
 var (
@@ -46,6 +47,14 @@ func (a *App) newDeletes() (err error) {
 func (a *App) purgeCaches() {
 	a.store.SkipIndexes().ClearCache()
 	a.querier.ClearCaches()
+}
+
+// deleteHistory implements store.Deps.DeleteHistory.
+func (a *App) deleteHistory(tenant string) store.DeleteHistory {
+	if history := a.requests.History(tenant); history != nil {
+		return history
+	}
+	return nil
 }
 
 // hideDeleted filters out the lines of delete requests that are not applied yet.

@@ -53,7 +53,8 @@ func (a *App) newStorage() error {
 		Periods: a.periods, Stores: chunks, Index: a.shipper, Registerer: a.registry,
 		SkipWriteBackOlderThan: a.set.Store.SkipWriteBackOlderThan, WithoutLost: a.set.Store.WithoutLost, SkipIndexes: a.set.Store.SkipIndexes, Replicated: a.set.Clustered && a.set.Copies > 1,
 		BlockSize: a.set.Ingester.BlockSize, Cache: storeCache(a.caches.chunks), CacheWritten: cache.Shared(a.caches.chunks), Written: storeCache(a.caches.written),
-		ReuseFor: a.set.Compactor.ReuseFor(),
+		ReuseFor:      a.set.Compactor.ReuseFor(),
+		DeleteHistory: a.deleteHistory,
 	}
 	a.store, err = store.New(storeDeps)
 	return err

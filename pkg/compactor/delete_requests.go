@@ -143,7 +143,7 @@ func (d *deleteState) cleanUp(ctx context.Context, tables []*table, oldestChange
 		return nil
 	}
 	if len(d.applied) == 0 {
-		d.writers.lost.expire(d.now())
+		d.writers.lost.clear()
 	}
 	return errors.Join(d.requests.Forget(ctx, oldestChange), d.eraseLate(ctx, tables))
 }

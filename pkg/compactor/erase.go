@@ -70,7 +70,7 @@ func (d *deleteState) eraseSkipIndexes(
 		periods:    d.periods,
 		buckets:    d.buckets,
 		chunks:     d.chunks,
-		lost:       d.writers.lost,
+		lost:       func(ref model.ChunkRef) bool { return d.writers.lost.has(ref) || d.requests.WasLost(ref) },
 		workers:    d.cfg.DeleteWorkers,
 		store:      d.tables,
 		tables:     tables,
@@ -119,7 +119,7 @@ type chunkCensus struct {
 	periods schema.Periods
 	buckets indexBuckets
 	chunks  Chunks
-	lost    *lostChunks
+	lost    func(model.ChunkRef) bool
 	// workers bounds the chunks that are looked for at a time.
 	workers int
 	store   *tableStore
@@ -141,7 +141,7 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 		if err != nil {
 			return nil, err
 		}
-		if s.lost.has(ref) {
+		if s.lost(ref) {
 			gone[ref] = true
 		} else if !referenced.has(ref) {
 			unreferenced = append(unreferenced, ref)

@@ -169,7 +169,7 @@ func (w *chunkWriter) replace(ctx context.Context, r rewriteRequest) (*substitut
 	c, err := w.open(ctx, r.name)
 	if c == nil {
 		if err == nil {
-			w.deps.lost.add(r.name.ChunkRef, w.deps.now())
+			w.deps.lost.add(r.name.ChunkRef)
 		}
 		return nil, err
 	}

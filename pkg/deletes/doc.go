@@ -29,7 +29,8 @@
 //     requests that match its streams.
 //
 // A part is in the state received first. It is processed when the index has no more chunks with matching lines. Until
-// then queries apply it to all chunks. After that they apply it only to the replaced chunks.
+// then queries apply it to all chunks. After that they apply it only to the replaced chunks, and refuse the copies of
+// tiny chunks that it matches (history.go).
 //
 // The lines also leave the disks of the members: the write-ahead logs and hints at the barrier before a part is
 // processed (package watermark), and the caches some time after it (purge.go).

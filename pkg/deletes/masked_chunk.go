@@ -68,7 +68,10 @@ func (c *maskedChunk) MaskedRef() (ref model.ChunkRef, mask string, ok bool) {
 		text = binary.AppendUvarint(text, f.pipeID)
 	}
 	ref, ok = c.stored.Ref()
-	return ref, string(text), ok
+	if stored, hasMask := c.stored.(logql.MaskedRef); hasMask {
+		ref, mask, ok = stored.MaskedRef()
+	}
+	return ref, mask + ":" + string(text), ok
 }
 
 // Mask implements logql.LazyChunk.

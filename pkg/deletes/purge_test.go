@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
 	"logstore/pkg/objstore/objstoretest"
 )
 
@@ -47,14 +49,28 @@ func TestPurgeFollowsProcessedRequests(t *testing.T) {
 	})
 }
 
+func TestLostChunksAreKnownToAnyLeaderForADay(t *testing.T) {
+	bucket, ref := objstoretest.NewMemory(), model.ChunkRef{Tenant: "acme", Checksum: 1}
+	leader, next := newMember(t, bucket), newMember(t, bucket)
+	request, _ := leader.request("acme", leader.add(t, `{app="a"}`, -time.Hour, 0))
+	require.NoError(t, leader.RecordRewritten(t.Context(), request.Parts, nil, nil, schema.ContentKey(ref)))
+	require.NoError(t, leader.MergeEvents(t.Context(), request.Parts, noFence))
+	require.NoError(t, next.Refresh(t.Context()))
+	for _, known := range []bool{true, false} {
+		next.clock = next.clock.Add(23 * time.Hour)
+		require.NoError(t, next.Forget(t.Context(), next.clock))
+		require.Equal(t, known, next.WasLost(ref))
+	}
+}
+
 func TestLostChunksAreFilteredUntilThePurge(t *testing.T) {
 	leader := newMember(t, objstoretest.NewMemory())
-	leader.cfg.PurgeAfter = time.Hour
+	leader.cfg.PurgeAfter = lostFor
 	request, _ := leader.request("acme", leader.add(t, `{app="a"}`, -time.Hour, 0))
 	require.NoError(t, leader.RecordRewritten(t.Context(), request.Parts, nil, nil, "lost"))
 	require.NoError(t, leader.MergeEvents(t.Context(), request.Parts, noFence))
 	for _, filtered := range []bool{true, false} {
-		leader.clock = leader.clock.Add(leader.cfg.Linger + 2*time.Hour - time.Second)
+		leader.clock = leader.clock.Add(leader.cfg.Linger + 2*lostFor - time.Second)
 		require.NoError(t, leader.Forget(t.Context(), leader.clock))
 		require.Equal(t, filtered, len(leader.PastFilters("acme", "lost")) > 0)
 	}

@@ -14,10 +14,15 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 )
 
 const replacedPrefix = "__logstore__/deletes/replaced/"
+
+// lostFor is how long a rewrite names lost chunks, for bundles that are uploaded late.
+const lostFor = 24 * time.Hour
 
 // rewrite lists the chunks of a tenant that were replaced by chunks without the lines that some parts delete. The old
 // chunks stay for a while, and lookups may find them: the parts are still applied to these chunks alone. So lines that
@@ -32,7 +37,7 @@ type rewrite struct {
 	// Emptied are the hashes of the chunks of which no line is left.
 	Emptied []byte `json:"emptied,omitempty"`
 	// Lost is set if some of the chunks are missing or damaged. These keep their rows, so readers find their cached
-	// copies until the caches are purged.
+	// values until the caches are purged, and a late bundle may bring their copies back.
 	Lost bool `json:"lost,omitempty"`
 
 	key     string
@@ -172,7 +177,7 @@ func (s *Store) Forget(ctx context.Context, before time.Time) error {
 	}()
 	for key, r := range s.replaced {
 		mayBeCached := r.Lost && r.Created+2*s.cfg.PurgeAfter.Milliseconds() >= oldest
-		if r.Created >= oldest || mayBeCached {
+		if r.Created >= oldest || mayBeCached || s.awaitsLateBundles(r) {
 			continue
 		}
 		if err := s.bucket.Delete(ctx, key); err != nil {
@@ -182,6 +187,27 @@ func (s *Store) Forget(ctx context.Context, before time.Time) error {
 		changed = true
 	}
 	return nil
+}
+
+// awaitsLateBundles reports whether a rewrite is kept for WasLost. It is not once one of its requests is removed,
+// because it has the query, which may be a secret.
+func (s *Store) awaitsLateBundles(r *rewrite) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	isRemoved := func(p Part) bool {
+		_, ok := s.current.parts[p.Name()]
+		return !ok
+	}
+	return r.Lost && s.now().Sub(time.UnixMilli(r.Created)) < lostFor && !slices.ContainsFunc(r.Parts, isRemoved)
+}
+
+// WasLost reports whether a chunk of a tenant was lost when a request was processed, or was replaced in the same pass.
+func (s *Store) WasLost(ref model.ChunkRef) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	v := s.views[ref.Tenant]
+	names := func(r *rewrite) bool { return r.Lost && r.has(schema.ContentKey(ref)) }
+	return v != nil && slices.ContainsFunc(v.replaced, names)
 }
 
 func (p *place) parseRewrite(key string, body []byte) (*rewrite, error) {

@@ -119,6 +119,8 @@ type Store struct {
 	maxMemory membudget.Quota
 	// purgeWanted holds a value if a part was processed since the last wait for a purge began.
 	purgeWanted chan struct{}
+	// spared is shared by the histories of all tenants.
+	spared *sparedChunks
 
 	// polling is set once Run has begun.
 	polling atomic.Bool
@@ -156,6 +158,8 @@ type view struct {
 	// emptied are the rewrites with emptied chunks. They count once their parts are processed, because only then does
 	// the generation change under which labels are cached.
 	emptied []*rewrite
+	// history is nil if no part is processed.
+	history *History
 	// digest is the sum of the digests of all parts, lingering the names of the processed parts that are still applied.
 	digest    uint64
 	lingering []string
@@ -171,7 +175,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		refreshing: make(chan struct{}, 1), current: newTable(),
 		views: map[string]*view{}, processed: map[string]time.Time{}, compiled: newCompiledParts(),
 	}
-	s.remote = remoteRequests{}
+	s.remote, s.spared = remoteRequests{}, newSparedChunks()
 	s.purge, s.purgeWanted = deps.Purge, make(chan struct{}, 1)
 	s.unsettled, s.maxMemory = deps.Unsettled, membudget.NewQuota()
 	if s.now == nil {
@@ -330,6 +334,9 @@ func (s *Store) rebuildViews() {
 	byStart := func(a, b Part) int { return cmp.Compare(a.Start, b.Start) }
 	for _, p := range slices.SortedFunc(maps.Values(next.parts), byStart) {
 		s.viewPartLocked(p)
+		if p.State == Processed {
+			s.addToHistoryLocked(p)
+		}
 	}
 	for _, r := range s.replaced {
 		v := s.viewLocked(r.Tenant)

@@ -24,6 +24,8 @@ type chunkRef struct {
 	name *schema.ChunkName
 	// queryBatch has the chunks of the same Select; nil for one that was made alone.
 	queryBatch *skipstore.QueryBatch
+	// guard is nil if the tenant has no processed delete request.
+	guard *copyGuard
 	// bare is set if a query looked for the chunk's skip index and there was none.
 	bare atomic.Bool
 }
@@ -36,7 +38,8 @@ func (p *chunkRef) Ref() (model.ChunkRef, bool) { return p.name.ChunkRef, true }
 
 // Chunk returns a chunk of the bucket that another member found in an index.
 func (s *Store) Chunk(ref model.ChunkRef) logql.LazyChunk {
-	return &chunkRef{store: s, name: &schema.ChunkName{ChunkRef: ref, Layout: s.deps.Periods.LayoutOf(ref.From)}}
+	name := &schema.ChunkName{ChunkRef: ref, Layout: s.deps.Periods.LayoutOf(ref.From)}
+	return &chunkRef{store: s, name: name, guard: s.newCopyGuard(ref.Tenant)}
 }
 
 // Over returns a store of the same chunks with another index.

@@ -21,9 +21,10 @@ func (p *chunkRef) openCopy(ctx context.Context, isTiny func() bool) *chunk.Chun
 	if c == nil {
 		c = skipIndexes.FetchCopy(ctx, ref, isTiny)
 	}
-	if c != nil {
-		logql.FetchStatsOf(ctx).FromCache.Add(1)
+	if !p.mayUseCopy(c) {
+		return nil
 	}
+	logql.FetchStatsOf(ctx).FromCache.Add(1)
 	return c
 }
 
@@ -40,7 +41,7 @@ func (o *blockReads) readCopy(ctx context.Context, test *logql.EntryTest) *chunk
 // CachedBlock returns the only block of the chunk if its copy is cached, for package blockplan. The block is valid
 // until the pins are released.
 func (o *blockReads) CachedBlock(pins *mapped.Pins) *chunk.Block {
-	if c := o.lc.store.skipIndexes.CachedCopy(pins, &o.lc.name.ChunkRef); c != nil {
+	if c := o.lc.store.skipIndexes.CachedCopy(pins, &o.lc.name.ChunkRef); o.lc.mayUseCopy(c) {
 		return &c.Blocks[0]
 	}
 	return nil

@@ -100,6 +100,8 @@ type Deps struct {
 	ReuseFor time.Duration
 	// WithoutLost lets queries continue without chunks that are missing or damaged, with a warning; else they fail.
 	WithoutLost bool
+	// DeleteHistory returns the processed delete requests of a tenant, or nil if there are none. It may be nil.
+	DeleteHistory func(tenant string) DeleteHistory
 	// BlockSize is the size at which blocks are cut, before compression; zero is the default.
 	BlockSize int
 	// SkipIndexes configures the skip indexes.
@@ -240,6 +242,7 @@ func (s *Store) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream
 		}
 		streams = append(streams, logql.Stream{Labels: series[i].Labels, Chunks: chunks[from:n:n]})
 	}
+	s.guardCopies(streams)
 	s.metrics.chunksPerQuery.Observe(float64(len(chunks)))
 	return streams, nil
 }
