@@ -77,6 +77,9 @@ func (w *Writer) endFrame() {
 	w.frameCount++
 }
 
+// Compressed returns the size of the finished frames.
+func (w *Writer) Compressed() int { return len(w.data) }
+
 // Span returns when the first and the last chunk begin, in ms.
 func (w *Writer) Span() (first, last int64) {
 	first, last = math.MaxInt64, math.MinInt64

@@ -27,6 +27,10 @@ const (
 	maxCopiedBytes = 2 * FullCopies
 	// maxFittings bounds how often a bundle is compressed again with fewer chunks.
 	maxFittings = 3
+	// overdraft is the part of their shares by which copies may exceed their room before they are compressed again.
+	overdraft = 0.1
+	// rowBytes is about the size of a row in the directory of a bundle.
+	rowBytes = 22
 )
 
 // TinyChunk is a chunk that is to be copied.
@@ -38,23 +42,40 @@ type TinyChunk struct {
 	// Unfiltered is set if the bucket has a skip index without Bloom filters, as after the loss of an earlier copy.
 	Unfiltered bool
 
-	// refused is set if the chunk gets no copy.
+	// refused is set if the chunk gets no copy. unfit is set if that is so however much room there is.
 	refused bool
+	unfit   bool
+	// added is set while the chunk has a row in the bundle that is being compressed.
+	added bool
 	// weight is the chunk's part in the size of the bundle, relative to the others.
 	weight int
 	// trimmed is the skip index that is stored beside the copy.
 	trimmed []byte
+	// smaller has the skip index after each of the trimSteps, once it was needed.
+	smaller [len(trimSteps)][]byte
 }
 
 func (c *TinyChunk) share() float64 { return CopyShare * float64(len(c.Object)+len(c.SkipIndex)) }
 func (c *TinyChunk) freed() int     { return len(c.SkipIndex) - len(c.trimmed) }
 
-// trim drops parts of the skip index, and returns how many more bytes that frees.
-func (c *TinyChunk) trim(d *skipindex.Decoder, parts skipindex.Parts) float64 {
-	before := len(c.trimmed)
-	if trimmed, err := d.Without(c.SkipIndex, c.Ref, parts); err == nil {
-		c.trimmed = trimmed
+// The steps by which a skip index makes room.
+const (
+	dropFields = iota
+	dropFilters
+)
+
+var trimSteps = [...]skipindex.Parts{dropFields: skipindex.Fields, dropFilters: skipindex.Filters}
+
+// trim takes the next of the trimSteps, and returns how many more bytes that frees.
+func (c *TinyChunk) trim(d *skipindex.Decoder, step int) float64 {
+	if c.smaller[step] == nil {
+		var err error
+		if c.smaller[step], err = d.Without(c.trimmed, c.Ref, trimSteps[step]); err != nil {
+			return 0
+		}
 	}
+	before := len(c.trimmed)
+	c.trimmed = c.smaller[step]
 	return float64(before - len(c.trimmed))
 }
 
@@ -63,105 +84,150 @@ func (c *TinyChunk) trim(d *skipindex.Decoder, parts skipindex.Parts) float64 {
 func (c *TinyChunk) weigh(d *skipindex.Decoder) {
 	const firstBytes = 512
 	o, _, err := d.Open(c.SkipIndex, c.Ref)
-	if c.refused = err != nil || !o.Tiny(); !c.refused {
+	c.unfit = err != nil || !o.Tiny()
+	c.refused = c.unfit
+	if !c.unfit {
 		size := o.Metas[0].Length + o.SymbolsLength
 		c.weight = 1 + size - min(size, firstBytes)/2
 	}
 }
 
+// copyFitting chooses the chunks of a bundle that get copies. Only compression tells their size, and it takes most of
+// the time. So each finished frame corrects the choice among the remaining chunks, and few are compressed twice.
+type copyFitting struct {
+	// chunks are in the order of the bundle, and byWeight has the lightest first.
+	chunks   []*TinyChunk
+	byWeight []*TinyChunk
+	// room is the number of bytes that the bundle may add.
+	room    float64
+	decoder skipindex.Decoder
+}
+
 // fitCopies returns the bundle of some chunks, and trims their skip indexes. spare is the number of bytes that it may
 // add besides the shares of these chunks.
 func fitCopies(chunks []*TinyChunk, spare float64) (*copies.Writer, error) {
-	var d skipindex.Decoder
+	f := &copyFitting{chunks: chunks, byWeight: slices.Clone(chunks), room: spare}
 	for _, c := range chunks {
-		c.weigh(&d)
-		spare += c.share()
+		c.weigh(&f.decoder)
+		f.room += c.share()
 	}
-	refuseBySample(&d, chunks, spare)
-	for fitting := 1; ; fitting++ {
-		w := compressCopies(chunks)
+	slices.SortStableFunc(f.byWeight, func(x, y *TinyChunk) int { return cmp.Compare(x.weight, y.weight) })
+	for fitting := 0; ; fitting++ {
+		w := f.compress(fitting == 0)
+		if w == nil {
+			continue
+		}
 		data, directory, err := w.Bytes()
 		if err != nil {
 			return nil, err
 		}
-		tooDear := makeRoom(&d, chunks, len(data)-directory, float64(len(data))-spare)
-		if len(tooDear) == 0 || fitting == maxFittings {
+		perWeight := float64(len(data)-directory) / weightOf(chunks)
+		lacking := f.makeRoom(perWeight, directory)
+		isDear := func(c *TinyChunk) bool { return c.cost(perWeight) > c.share() }
+		if lacking <= overdraft*(f.room-spare) || !slices.ContainsFunc(chunks, isDear) || fitting == maxFittings {
 			for i, c := range chunks {
 				w.Rows[i].Freed = int32(max(0, c.freed()))
 			}
 			return w, nil
 		}
-		for _, c := range tooDear {
+		f.restart(perWeight, lacking)
+		for _, c := range chunks {
+			c.unfit = c.refused // The next bundle must be smaller, whatever its frames suggest.
+		}
+	}
+}
+
+// compress returns the bundle. With mayRestart it returns nil if the first frame shows that room is short, and
+// would take it from lighter chunks.
+func (f *copyFitting) compress(mayRestart bool) *copies.Writer {
+	w := &copies.Writer{Tenant: f.chunks[0].Ref.Tenant}
+	var buffer copies.Copy
+	for i, c := range f.chunks {
+		if buffer = buffer[:0]; !c.refused {
+			buffer = copies.Of(c.Object, buffer)
+			c.unfit = len(buffer) == 0
+		}
+		c.refused, c.added = len(buffer) == 0, true
+		before := w.Compressed()
+		w.Add(c.Ref, buffer, 0)
+		if w.Compressed() == before {
+			continue
+		}
+
+		for _, later := range f.chunks[i+1:] {
+			later.refused = later.unfit
+		}
+		perWeight := float64(w.Compressed()) / weightOf(f.chunks[:i+1])
+		lacking := f.makeRoom(perWeight, rowBytes*len(f.chunks))
+		if mayRestart && before == 0 && lacking > 0 && f.crowdsOut(f.chunks[:i+1], perWeight) {
+			f.restart(perWeight, lacking)
+			return nil
+		}
+		f.refuse(perWeight, lacking)
+	}
+	return w
+}
+
+// crowdsOut reports whether the copies of some chunks take more than half of the room.
+func (f *copyFitting) crowdsOut(chunks []*TinyChunk, perWeight float64) bool {
+	cost := 0.0
+	for _, c := range chunks {
+		cost += c.cost(perWeight)
+	}
+	return cost > f.room/2
+}
+
+// weightOf returns the weight of the chunks that get copies, and at least 1.
+func weightOf(chunks []*TinyChunk) (weight float64) {
+	for _, c := range chunks {
+		if !c.refused {
+			weight += float64(c.weight)
+		}
+	}
+	return max(1, weight)
+}
+
+// cost returns what the copy adds to the stored bytes, if a unit of weight takes perWeight bytes.
+func (c *TinyChunk) cost(perWeight float64) float64 {
+	if c.refused {
+		return 0
+	}
+	return perWeight*float64(c.weight) - float64(c.freed())
+}
+
+// makeRoom trims skip indexes until the copies and a directory fit, and returns how many bytes are still lacking.
+func (f *copyFitting) makeRoom(perWeight float64, directory int) (lacking float64) {
+	lacking = perWeight*weightOf(f.chunks) + float64(directory) - f.room
+	for _, c := range f.byWeight {
+		c.trimmed = c.SkipIndex
+		if lacking > 0 && !c.refused {
+			lacking -= c.trim(&f.decoder, dropFields)
+		}
+	}
+	for _, c := range f.byWeight {
+		if lacking > 0 && c.cost(perWeight) > c.share() {
+			lacking -= c.trim(&f.decoder, dropFilters)
+		}
+	}
+	return lacking
+}
+
+// refuse saves the lacking bytes at the heaviest chunks that are not added yet.
+func (f *copyFitting) refuse(perWeight, lacking float64) {
+	for _, c := range slices.Backward(f.byWeight) {
+		if cost := c.cost(perWeight); lacking > 0 && !c.added && cost > c.share() {
+			lacking -= cost
 			c.refused = true
 		}
 	}
 }
 
-// compressCopies returns the bundle of some chunks. It refuses those that cannot be copied.
-func compressCopies(chunks []*TinyChunk) *copies.Writer {
-	w := &copies.Writer{Tenant: chunks[0].Ref.Tenant}
-	var buffer copies.Copy
-	for _, c := range chunks {
-		if buffer = buffer[:0]; !c.refused {
-			buffer = copies.Of(c.Object, buffer)
-		}
-		c.refused = len(buffer) == 0
-		w.Add(c.Ref, buffer, 0)
+// restart is refuse among all chunks, for a new bundle.
+func (f *copyFitting) restart(perWeight, lacking float64) {
+	for _, c := range f.chunks {
+		c.added = false
 	}
-	return w
-}
-
-// refuseBySample refuses the chunks for which a sample shows no room, so that a flush of thousands of streams does not
-// compress all of them in vain. A sample compresses worse than the whole, so the estimate is lowered by a fifth.
-func refuseBySample(d *skipindex.Decoder, chunks []*TinyChunk, spare float64) {
-	const sampled = 32
-	if len(chunks) < 8*sampled {
-		return
-	}
-	var sample []*TinyChunk
-	weights, sampleWeights := 0.0, 1.0
-	for i, c := range chunks {
-		if weights += float64(c.weight); i%(len(chunks)/sampled) == 0 {
-			sample, sampleWeights = append(sample, c), sampleWeights+float64(c.weight)
-		}
-	}
-	data, directory, _ := compressCopies(sample).Bytes() // The caller meets the same error.
-	size := 0.8 * float64(len(data)-directory) * weights / sampleWeights
-	for _, c := range makeRoom(d, chunks, int(size), size-spare) {
-		c.refused = true
-	}
-}
-
-// makeRoom trims skip indexes until they have freed the lacking bytes. If that is not enough, it returns the chunks
-// that must do without a copy. size is that of all copies.
-func makeRoom(d *skipindex.Decoder, chunks []*TinyChunk, size int, lacking float64) (tooDear []*TinyChunk) {
-	for _, c := range chunks {
-		c.trimmed = c.SkipIndex
-	}
-	copied := slices.DeleteFunc(slices.Clone(chunks), func(c *TinyChunk) bool { return c.refused })
-	slices.SortStableFunc(copied, func(x, y *TinyChunk) int { return cmp.Compare(x.weight, y.weight) })
-	weights := 0
-	for _, c := range copied {
-		weights += c.weight
-		if lacking > 0 {
-			lacking -= c.trim(d, skipindex.Fields)
-		}
-	}
-	cost := func(c *TinyChunk) float64 {
-		return float64(size)*float64(c.weight)/float64(weights) - float64(c.freed())
-	}
-	for _, c := range copied {
-		if lacking > 0 && cost(c) > c.share() {
-			lacking -= c.trim(d, skipindex.Fields|skipindex.Filters)
-		}
-	}
-	for _, c := range slices.Backward(copied) {
-		if lacking > 0 && cost(c) > c.share() {
-			lacking -= cost(c)
-			tooDear = append(tooDear, c)
-		}
-	}
-	return tooDear
+	f.refuse(perWeight, lacking)
 }
 
 // writeCopies uploads the copies of some chunks of a group, and trims their skip indexes.
