@@ -310,6 +310,9 @@ func (r Cached) touches(row []byte, first, last int64) bool {
 	return b.Touches(first, last)
 }
 
+// noStrips is shared by the skip indexes of records without zones, and never changes.
+var noStrips strips
+
 // Object returns the skip index with the parts in the record, nil if the chunk has none. It points into the record.
 func (r Cached) Object() *ChunkIndex {
 	if le.Uint32(r.b[atParts:])&flagNone != 0 {
@@ -317,27 +320,34 @@ func (r Cached) Object() *ChunkIndex {
 	}
 	own := &struct {
 		ChunkIndex
-		strips
+		meta  [1]BlockMeta
+		block [1]Block
 	}{}
-	o := &own.ChunkIndex
+	o, zones := &own.ChunkIndex, &noStrips
 	o.Ref = model.ChunkRef{
 		Tenant: string(r.tenant()), Fingerprint: le.Uint64(r.b[atFingerprint:]),
 		From: int64(le.Uint64(r.b[atFrom:])), Through: int64(le.Uint64(r.b[atThrough:])), Checksum: le.Uint32(r.b[atChecksum:]),
 	}
 	o.Size, o.Version, o.Encoding = int(le.Uint32(r.b[atChunk:])), r.b[atPayload], r.b[atPayload+1]
 	o.SymbolsOffset, o.SymbolsLength = int(le.Uint32(r.b[atSymbols:])), int(le.Uint32(r.b[atSymbols+4:]))
-	r.strips(&own.strips)
+	if r.zones().strip > 0 && r.Parts().Zones() > 0 {
+		zones = new(strips)
+		r.strips(zones)
+	}
 	at, n := r.rows()
-	o.Metas, o.Blocks = make([]BlockMeta, n), make([]Block, n)
+	o.Metas, o.Blocks = own.meta[:], own.block[:]
+	if n != 1 {
+		o.Metas, o.Blocks = make([]BlockMeta, n), make([]Block, n)
+	}
 	for i := range o.Blocks {
 		row := r.b[at+i*recordRow:][:recordRow]
 		b := &o.Blocks[i]
-		r.block(b, row, &own.strips)
+		r.block(b, row, zones)
 		b.columns = r.columns(row)
 		o.Metas[i] = BlockMeta{Offset: int(le.Uint32(row[40:])), Length: int(le.Uint32(row[44:])), Size: int(le.Uint32(row[48:])), Sum: le.Uint32(row[52:])}
 	}
 	o.filter = r.filter()
-	o.filter.strips = &own.strips
+	o.filter.strips = zones
 	o.shareFilter()
 	if fields := r.fields(); fields != nil {
 		o.shareFields(new(storedFields))

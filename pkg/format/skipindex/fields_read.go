@@ -91,19 +91,19 @@ func (r *reader) groupSizes(s *groupSizes) Parts {
 	return filled
 }
 
-// groupParts has the bytes of some groups. It is nil without any, as in most queries.
+// groupParts has the bytes of some groups. It ends with the last of them, and is nil in most queries.
 type groupParts [][]byte
 
 func (p *groupParts) get(g int) []byte {
-	if *p == nil {
+	if g >= len(*p) {
 		return nil
 	}
 	return (*p)[g]
 }
 
 func (p *groupParts) set(g int, part []byte) {
-	if *p == nil {
-		*p = make(groupParts, FieldGroups)
+	if g >= len(*p) {
+		*p = append(*p, make(groupParts, g+1-len(*p))...)
 	}
 	(*p)[g] = part
 }

@@ -271,7 +271,7 @@ func FuzzFields(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, catalogue, group []byte) {
 		s := &storedFields{blocks: 3}
 		s.parts.set(0, append(appendSection(binary.AppendUvarint(nil, uint64(len(catalogue))), catalogue), group...))
-		s.parts[groupOf("level")] = group
+		s.parts.set(groupOf("level"), group)
 		for block := range s.blocks {
 			var fields []Field
 			s.each(block, func(f *Field) { fields = append(fields, *f) })

@@ -199,8 +199,10 @@ func (s *Store) unpack(p *wantedBundle, run *bundleRun, read *runBytes) {
 	}
 	b := recordBatches.Get().(*recordBatch)
 	defer recordBatches.Put(b)
-	if cap(b.data) < 8*batchBytes {
-		b.data = make([]byte, 0, 8*batchBytes) // This suffices for most records, and costs nothing until it is used.
+	// The last record exceeds batchBytes. This suffices for most.
+	recordBytes := 4<<10 + 4*read.directory.Size()/max(1, read.directory.Len())
+	if size := min(batchBytes+recordBytes, 8*batchBytes); cap(b.data) < size {
+		b.data = make([]byte, 0, size+batchBytes/4)
 	}
 
 	// Each record is written at once, while the bytes of its skip index are in the processor's cache.

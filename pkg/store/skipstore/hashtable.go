@@ -52,7 +52,8 @@ type hashTable struct {
 	used  int
 }
 
-const leastTable = 8
+// A table quadruples while it has fewer than smallTable slots, because the first query fills it with thousands.
+const leastTable, smallTable = 8, 512
 
 // home returns the index at which the search for a hash begins.
 func (t *hashTable) home(hash uint64) int {
@@ -112,7 +113,8 @@ func (t *hashTable) add(s slot) {
 
 func (t *hashTable) grow() {
 	old := t.slots
-	t.slots, t.used = make([]slot, max(leastTable, len(old)+len(old)/2)), 0
+	size := max(leastTable, min(4*len(old), smallTable), len(old)+len(old)/2)
+	t.slots, t.used = make([]slot, size), 0
 	for i := range old {
 		if old[i].hash != 0 {
 			t.add(old[i])
