@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/copies"
@@ -40,6 +41,9 @@ func (d *drawer) cronJobs() {
 		"max_over_time({source=`jobs`} |= `finished` | logfmt | unwrap seconds [10m]) by (trace)",
 	}
 	d.askEach(member, tenant, queries)
+	for _, word := range strings.Fields("timeout refused killed panic denied evicted missing started finished") {
+		d.askShop(member, tenant, "{source=`jobs`} |= `"+word+"`") // Filters are built after several searches.
+	}
 	d.add(Op{Kind: opDelete, Members: member, Query: &Query{Tenant: tenant, Window: shopWindow, Text: queries[1]}})
 	d.askEach(member, tenant, queries)
 }

@@ -17,9 +17,9 @@ func (p *chunkRef) openCopy(ctx context.Context, isTiny func() bool) *chunk.Chun
 		return nil
 	}
 	skipIndexes, ref := p.store.skipIndexes, &p.name.ChunkRef
-	c := skipIndexes.CachedCopy(nil, ref)
+	c := skipIndexes.CachedCopy(nil, ref, nil)
 	if c == nil {
-		c = skipIndexes.FetchCopy(ctx, ref, isTiny)
+		c = skipIndexes.FetchCopy(ctx, ref, p.queryBatch, isTiny)
 	}
 	if !p.mayUseCopy(c) {
 		return nil
@@ -41,7 +41,7 @@ func (o *blockReads) readCopy(ctx context.Context, test *logql.EntryTest) *chunk
 // CachedBlock returns the only block of the chunk if its copy is cached, for package blockplan. The block is valid
 // until the pins are released.
 func (o *blockReads) CachedBlock(pins *mapped.Pins) *chunk.Block {
-	if c := o.lc.store.skipIndexes.CachedCopy(pins, &o.lc.name.ChunkRef); o.lc.mayUseCopy(c) {
+	if c := o.lc.store.skipIndexes.CachedCopy(pins, &o.lc.name.ChunkRef, o.lc.queryBatch); o.lc.mayUseCopy(c) {
 		return &c.Blocks[0]
 	}
 	return nil

@@ -87,7 +87,7 @@ func (b *Batch) decompress(blk *Block, appendTo func(e compress.Encoding, dst, s
 	b.Buf, b.Symbols = nil, blk.Symbols
 	b.entries, b.offset, b.pairs = blk.Entries, blk.offset, blk.pairs
 	data := blk.data
-	if !blk.raw {
+	if !blk.raw && !blk.IsCopy() { // The checksum of a copy was computed from these very bytes.
 		if crc32.Checksum(data, castagnoli) != blk.sum {
 			if data = blk.retry; data == nil || crc32.Checksum(data[:len(data)-4], castagnoli) != binary.BigEndian.Uint32(data[len(data)-4:]) {
 				return fmt.Errorf("cannot load block at offset %d: %w", blk.offset, ErrChecksum)

@@ -1,6 +1,7 @@
 package chunk
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -53,13 +54,26 @@ func OpenCopy(data []byte, ref model.ChunkRef) (*Chunk, error) {
 	return c, nil
 }
 
+// CloneCopy returns a block of OpenCopy in memory of its own.
+func (b *Block) CloneCopy() Block {
+	clone := *b
+	clone.data = bytes.Clone(b.data)
+	if b.Symbols != nil {
+		_ = b.Symbols.load() // Loaded symbols own their memory, and keep the error for the reader.
+	}
+	return clone
+}
+
 // originalBlock identifies the block of which a copy was made.
 type originalBlock struct{ length, sum uint32 }
+
+// IsCopy reports whether the block comes from OpenCopy.
+func (b *Block) IsCopy() bool { return b.original.length > 0 }
 
 // Stored returns the checksum and the length that a sealed block has in its chunk's object. They differ from Sum and
 // Bytes in a copy.
 func (b *Block) Stored() (sum uint32, length int) {
-	if b.original.length > 0 {
+	if b.IsCopy() {
 		return b.original.sum, int(b.original.length)
 	}
 	return b.sum, len(b.data)

@@ -74,6 +74,41 @@ func (o *ChunkIndex) dropFieldColumns() {
 	}
 }
 
+// LacksFilter reports whether the chunk has one block, and no Bloom filter.
+func (d *Summary) LacksFilter() bool { return d.parts&flagSingle != 0 && d.zoneSize == 0 }
+
+func (o *ChunkIndex) lacksFilter() bool {
+	return len(o.Blocks) == 1 && o.filter.size == 0 && o.Blocks[0].filter.size == 0
+}
+
+// RestoreFilter gives the only block of a skip index the filter of a block that was built from the same entries, and
+// reports whether it could. The columns come along, because they say which attributes the filter has. o must be the
+// result of Cached.Object, and not be shared yet.
+func (o *ChunkIndex) RestoreFilter(built *Block) bool {
+	if len(o.Blocks) != 1 || o.filter.size > 0 || built.filter.size == 0 || built.Unique != o.Blocks[0].Unique {
+		return false
+	}
+	o.Blocks[0].filter, o.Blocks[0].columns = built.filter, built.columns
+	return true
+}
+
+// keepRestoredFilter takes over the filter and the columns of a record that differs from a decoded skip index only by
+// RestoreFilter, and reports whether it does. The caller adds the zones.
+func (o *ChunkIndex) keepRestoredFilter(r Cached) bool {
+	at, count := r.rows()
+	if !o.lacksFilter() || count != 1 || !r.Parts().Has(Columns|Filters) {
+		return false
+	}
+	b := &o.Blocks[0]
+	b.filter = filterOf(r.b[at:])
+	if !o.matches(r) {
+		b.filter = filter{}
+		return false
+	}
+	b.filter.strips, b.columns = o.filter.strips, r.columns(r.b[at:])
+	return true
+}
+
 // Footprint describes what a chunk takes in the bucket.
 type Footprint struct {
 	// Bytes is about the size of the chunk's object and its skip index together.

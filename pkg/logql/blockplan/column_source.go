@@ -38,6 +38,8 @@ type ColumnSource struct {
 	partsBesideFilters skipindex.Parts
 	// allStored is set if skip indexes may have each of the columns.
 	allStored bool
+	// scansTiny is set if line filters leave so little work in a tiny block that columns save nothing.
+	scansTiny bool
 	builds    Builds
 }
 
@@ -84,6 +86,7 @@ func NewColumnSource(
 			c.sources = append(c.sources, spec.Source)
 		}
 	}
+	c.scansTiny = c.filtersLines() && !c.hasSlowStage()
 	c.parts |= skipindex.Columns
 	if !otherMissing {
 		c.partsBesideFilters = c.parts
@@ -208,7 +211,10 @@ func (c *ColumnSource) AllStored() bool { return c.allStored }
 // over, which spares the build most of its work.
 func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (taken bool) {
 	block := s.Block
-	if c == nil || !block.Compressed() || s.Reason == Masked || s.pinned {
+	if c == nil || !block.Compressed() || s.Reason == Masked {
+		return false
+	}
+	if c.scansTiny && block.IsCopy() && block.Size <= maxInPlace {
 		return false
 	}
 	sum, length := block.Stored()
@@ -226,6 +232,9 @@ func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (ta
 		}
 	}
 	held, bytes := *block, int64(block.Bytes())
+	if s.pinned {
+		held, text = block.CloneCopy(), nil // The build may outlast the pins.
+	}
 	if text != nil && c.cache.KeepsUp(int64(cap(text.Buf))) {
 		bytes += int64(cap(text.Buf))
 	} else {

@@ -13,7 +13,7 @@ import (
 	"logstore/pkg/logql/pipeline"
 )
 
-// maxInPlace is the size up to which filtering and parsing the lines of a block costs no more than finding its columns.
+// maxInPlace is the size up to which filtering the lines of a block costs no more than finding its columns.
 const maxInPlace = 4 << 10
 
 var blocksInPlace = shortcut.New("block: read in the cache of copies")
@@ -45,11 +45,20 @@ func (p *Planner) excludesTiny(stream labels.Labels, c *Chunk) bool {
 	return ruledOut > 0
 }
 
-// readsInPlace reports whether the query scans tiny blocks where they are cached. Columns on demand still pay for
-// stages that are slower than line filters and the parsers of JSON and logfmt.
+// readsInPlace reports whether the query scans tiny blocks where they are cached.
 func (n *Needs) readsInPlace() bool {
-	isSlow := func(c pipeline.ColumnSpec) bool { return c.Parts() == 0 && !c.OfLineFilters() && !c.Optional() }
-	return n.Detail == Samples && (n.Columns == nil || !slices.ContainsFunc(n.Columns.Columns, isSlow))
+	return n.Detail == Samples && (n.Columns == nil || !n.Columns.hasSlowStage())
+}
+
+// hasSlowStage reports whether a column replaces more than line filters and the parsers of JSON and logfmt.
+func (c *ColumnSource) hasSlowStage() bool {
+	return slices.ContainsFunc(c.Columns, func(spec pipeline.ColumnSpec) bool {
+		return spec.Parts() == 0 && !spec.OfLineFilters() && !spec.Optional()
+	})
+}
+
+func (c *ColumnSource) filtersLines() bool {
+	return slices.ContainsFunc(c.Columns, func(spec pipeline.ColumnSpec) bool { return spec.OfLineFilters() })
 }
 
 // readInPlace gives the plan of a tiny chunk its cached block. A goroutine for the fetch would cost more than the scan.

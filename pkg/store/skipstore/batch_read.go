@@ -29,6 +29,8 @@ type QueryBatch struct {
 	sifting atomic.Bool
 	// matchingCopies counts the chunks since CopyRulesOut has last ruled one out.
 	matchingCopies atomic.Int64
+	// copies are the bundles of copies that were last read ahead.
+	copies atomic.Pointer[[]*bundleInfo]
 }
 
 // NewQueryBatch returns a batch of chunks. It iterates over them at most once.

@@ -249,9 +249,9 @@ func TestErasureRemovesCopies(t *testing.T) {
 	after := d.stored()
 	require.NotContains(t, string(after.text), "run=r7.")
 	require.Equal(t, 39, after.copied)
-	require.NotNil(t, d.store.SkipIndexes().CachedCopy(nil, &d.refs[7]))
+	require.NotNil(t, d.store.SkipIndexes().CachedCopy(nil, &d.refs[7], nil))
 	d.store.SkipIndexes().ClearCache()
-	require.Nil(t, d.store.SkipIndexes().CachedCopy(nil, &d.refs[7]))
+	require.Nil(t, d.store.SkipIndexes().CachedCopy(nil, &d.refs[7], nil))
 
 	// Earlier releases erase an object whole if they know its key, and its layout is impossible.
 	require.Greater(t, after.bundles[0].Fields, after.bundles[0].Middle.From)
@@ -288,18 +288,20 @@ func TestCopiesAgainstPlain(t *testing.T) {
 			chunks[i] = append(chunks[i], e)
 		}
 		d := newFlushed(t, true, chunks)
-		e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20}, nil)}
+		e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 64 << 20}, nil)}
 		for i := range 40 {
 			p, err := difftest.RandomParams(r, midnight, span)
 			if i%2 == 1 {
 				p, err = queryOfText(r, entries, span)
 			}
 			require.NoError(t, err, p.Text)
-			diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
-				res, err := e.Run(d.ctx, d.store, p.Request(), engine.Limits{})
-				return res.Value, err
-			})
-			require.Empty(t, diff, "the answer differs from the lines: PLAIN_SEED=%d: %s", seed, p.Text)
+			for range 1 + i%3 { // The third run has the columns that are built on demand.
+				diff := difftest.Diff(entries, p, d.asNewRequest(&e))
+				require.Empty(t, diff, "the answer differs from the lines: PLAIN_SEED=%d: %s", seed, p.Text)
+			}
+			if i%8 == 7 {
+				d.store.SkipIndexes().RestoreFilters(d.refs)
+			}
 			if r.IntN(10) == 0 {
 				d.store.SkipIndexes().ClearCache()
 			}
@@ -307,6 +309,7 @@ func TestCopiesAgainstPlain(t *testing.T) {
 	}
 	for _, name := range []string{
 		"chunk: read from its copy", "chunk: skipped by its copy", "block: read in the cache of copies",
+		"chunk: filter built from its copy",
 	} {
 		require.True(t, testing.Short() || shortcut.Counts()[name] > before[name], name)
 	}

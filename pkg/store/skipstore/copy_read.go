@@ -44,11 +44,14 @@ type downloadedCopies struct {
 	data []byte
 	// unpacking has a lock for each frame, so that concurrent readers decompress it once.
 	unpacking []iolock.Mutex
+	// unpacked is set for each frame that has been decompressed. The lock of the frame guards it.
+	unpacked []bool
 }
 
-// CachedCopy returns a chunk from its copy if that is cached, and otherwise nil. It is valid until pins are released.
-func (s *Store) CachedCopy(pins *mapped.Pins, ref *model.ChunkRef) *chunk.Chunk {
-	c, seg := s.cache.pinCopy(ref)
+// CachedCopy returns a chunk from its copy if that is cached or was read ahead for a batch, and otherwise nil. It is
+// valid until pins are released. batch may be nil.
+func (s *Store) CachedCopy(pins *mapped.Pins, ref *model.ChunkRef, batch *QueryBatch) *chunk.Chunk {
+	c, seg := s.pinCopy(ref, batch)
 	if c == nil {
 		return nil
 	}
@@ -73,7 +76,7 @@ func (s *Store) CopyRulesOut(ref *model.ChunkRef, predicates []skipindex.Predica
 		batch.matchingCopies.Add(1)
 		return false
 	}
-	c, seg := s.cache.pinCopy(ref)
+	c, seg := s.pinCopy(ref, batch)
 	if c == nil {
 		return false
 	}
@@ -84,12 +87,13 @@ func (s *Store) CopyRulesOut(ref *model.ChunkRef, predicates []skipindex.Predica
 	}
 	batch.matchingCopies.Store(0)
 	skippedByCopy.Taken(1)
+	s.noteRuledOut(ref, predicates)
 	return true
 }
 
 // FetchCopy returns a chunk from its copy in the bucket, or nil if the caller has to fetch the chunk's object. It calls
 // isTiny only if a bundle may have the copy.
-func (s *Store) FetchCopy(ctx context.Context, ref *model.ChunkRef, isTiny func() bool) *chunk.Chunk {
+func (s *Store) FetchCopy(ctx context.Context, ref *model.ChunkRef, batch *QueryBatch, isTiny func() bool) *chunk.Chunk {
 	if !s.Enabled() {
 		return nil
 	}
@@ -101,7 +105,7 @@ func (s *Store) FetchCopy(ctx context.Context, ref *model.ChunkRef, isTiny func(
 			break
 		}
 		// A bundle is missing if the compactor has replaced it since the listing.
-		if c, err := s.copyAmong(ctx, g, bundles, ref); !errors.Is(err, objstore.ErrNotFound) {
+		if c, err := s.copyAmong(ctx, g, bundles, ref, batch); !errors.Is(err, objstore.ErrNotFound) {
 			return c
 		}
 	}
@@ -127,10 +131,10 @@ func (s *Store) copiesAt(ctx context.Context, g bundleGroup, from int64) (out []
 
 // copyAmong looks for a copy in the downloaded bundles, and then in the others if they are worth their download.
 func (s *Store) copyAmong(
-	ctx context.Context, g bundleGroup, bundles []*bundleInfo, ref *model.ChunkRef,
+	ctx context.Context, g bundleGroup, bundles []*bundleInfo, ref *model.ChunkRef, batch *QueryBatch,
 ) (*chunk.Chunk, error) {
 	var others []*bundleInfo
-	requests := int64(0)
+	requests, crowded := int64(0), false
 	for _, b := range bundles {
 		if d := s.bundles.downloadedCopies(b.key); d == nil {
 			others = append(others, b)
@@ -141,8 +145,13 @@ func (s *Store) copyAmong(
 	}
 	// Each download of a bundle doubles the price of the next one, so caches that are too small do not thrash.
 	others = slices.DeleteFunc(others, func(b *bundleInfo) bool {
-		return b.misses.Add(1) <= requests<<b.downloads.Load()
+		misses := b.misses.Add(1)
+		crowded = crowded || misses == manyCopies
+		return misses <= requests<<b.downloads.Load()
 	})
+	if crowded && batch != nil {
+		s.readCopiesAhead(ctx, ref, batch)
+	}
 	for _, b := range others {
 		d, err := b.downloading.do(ctx, func() (*downloadedCopies, error) { return s.downloadCopies(ctx, g, b) })
 		if d == nil {
@@ -171,6 +180,7 @@ func (s *Store) downloadCopies(ctx context.Context, g bundleGroup, b *bundleInfo
 		return nil, err
 	}
 	d := &downloadedCopies{Directory: directory, data: data, unpacking: make([]iolock.Mutex, directory.Frames())}
+	d.unpacked = make([]bool, d.Frames())
 	// A bundle that was evicted while queries needed it would be evicted again. The cache of records has more room.
 	for frame := 0; b.downloads.Load() > 0 && frame < d.Frames(); frame++ {
 		s.unpackFrame(b, d, frame, nil)
@@ -189,7 +199,7 @@ func (s *Store) copyIn(b *bundleInfo, d *downloadedCopies, ref *model.ChunkRef) 
 	}
 	d.unpacking[frame].Lock()
 	defer d.unpacking[frame].Unlock()
-	if c = s.CachedCopy(nil, ref); c == nil {
+	if c = s.CachedCopy(nil, ref, nil); c == nil {
 		c = s.unpackFrame(b, d, frame, row)
 	}
 	return c, true
@@ -202,7 +212,8 @@ func (s *Store) unpackFrame(b *bundleInfo, d *downloadedCopies, frame int, wante
 	buffer, records := frameBuffers.Get().(*[]byte), recordBatches.Get().(*recordBatch)
 	defer frameBuffers.Put(buffer)
 	defer recordBatches.Put(records)
-	records.data = slices.Grow(records.data, 4*batchBytes)
+	records.data = slices.Grow(records.data, 3*batchBytes)
+	d.unpacked[frame] = true
 	err := d.ReadFrame(d.data, frame, buffer, func(number int, c copies.Copy) {
 		row := &d.Rows[number]
 		if len(c) > 0 {

@@ -54,6 +54,7 @@ type Store struct {
 	bundles bundleCache
 	// undescribed has the chunks without a skip index that queries have read.
 	undescribed *background.Queue
+	searched    *searchedCopies
 	// suspendedUntil is the time in ns until which no skip indexes are requested, because the bucket was unavailable.
 	suspendedUntil atomic.Int64
 }
@@ -67,6 +68,7 @@ func New(deps Deps) (*Store, error) {
 		bucket: deps.Bucket, table: deps.Table, shared: deps.Shared, cfg: deps.Config, now: time.Now, buffer: newWriteBuffer(), metrics: newMetrics(deps.Registerer),
 		cache: newMmapCache(deps.Config.room()), undescribed: background.NewQueue(maxUndescribed),
 		minSifted: minSiftedBytes,
+		searched:  &searchedCopies{},
 	}, nil
 }
 

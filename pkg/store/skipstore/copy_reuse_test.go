@@ -1,0 +1,110 @@
+package skipstore_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/shortcut"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/objstore"
+	"logstore/pkg/store/skipstore"
+)
+
+// taken returns how often a shortcut is taken during a call.
+func taken(name string, call func()) int {
+	before := shortcut.Counts()[name]
+	call()
+	return shortcut.Counts()[name] - before
+}
+
+func TestRepeatedSearchesRestoreFilters(t *testing.T) {
+	const rare, byCopy = `{app="job"} |= "quarterly invoices missing"`, "chunk: skipped by its copy"
+	chunks := runsOf("job", 64, 12, 1)
+	chunks[5][5].Line = "quarterly invoices missing"
+	plain, d := newFlushed(t, false, chunks), newFlushed(t, true, chunks)
+	want := plain.run(rare, 10)
+	search := func() {
+		require.Equal(t, want, d.run(rare, 10))
+		d.store.SkipIndexes().AwaitBuilds()
+	}
+	search()
+	require.Greater(t, taken(byCopy, search), 20)
+	for range 10 {
+		search()
+	}
+	require.Less(t, taken(byCopy, search), 10) // Filters have false positives, and counters collide.
+
+	const ofFields = `{app="job"} | logfmt | ms > 198`
+	require.Equal(t, plain.run(ofFields, 100), d.run(ofFields, 100))
+	require.Less(t, taken(byCopy, search), 10, "the filters stay when other parts are read")
+}
+
+func TestCopiesGetColumnsOnDemand(t *testing.T) {
+	chunks := runsOf("job", 64, 12, 0)
+	d := newFlushed(t, true, chunks)
+	e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 64 << 20}, nil)}
+	expr, err := syntax.Parse(`sum(sum_over_time({app="job"} | logfmt | unwrap ms [5m]))`)
+	require.NoError(t, err)
+	p := difftest.Params{Expr: expr, Start: at(0), End: at(2000), Step: 5 * time.Minute}
+	ask := func() { require.Empty(t, difftest.Diff(slices.Concat(chunks...), p, d.asNewRequest(&e))) }
+	ask()
+	require.Greater(t, taken("block: read in the cache of copies", ask), 32)
+	require.Less(t, taken("block: read in the cache of copies", ask), 4)
+}
+
+// asNewRequest returns a function that runs a query, and waits for the columns that it has asked for.
+func (d *described) asNewRequest(e *engine.Engine) func(difftest.Params) (engine.Value, error) {
+	return func(p difftest.Params) (engine.Value, error) {
+		defer e.Columns.Wait()
+		res, err := e.Run(logql.WithFetchStats(d.ctx, &logql.FetchStats{}), d.store, p.Request(), engine.Limits{})
+		return res.Value, err
+	}
+}
+
+// slowCopies delays the reads of bundles of copies.
+type slowCopies struct{ objstore.Bucket }
+
+func (b slowCopies) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {
+	if strings.Contains(key, "/cc01") {
+		time.Sleep(time.Millisecond)
+	}
+	return b.Bucket.GetRange(ctx, key, offset, length)
+}
+
+func TestManyWaitingChunksReadCopiesAhead(t *testing.T) {
+	const perDay = 70
+	chunks := runsOf("job", 2*perDay, 2, 0)
+	for _, entries := range chunks[perDay:] {
+		for i := range entries {
+			entries[i].Timestamp += int64(24 * time.Hour)
+		}
+	}
+	d := newFlushed(t, true, chunks)
+	d.Bucket = slowCopies{d.Bucket}
+	for waiting, ahead := range map[int]bool{10: false, perDay: true} {
+		synctest.Test(t, func(t *testing.T) {
+			d.open()
+			s, batch := d.store.SkipIndexes(), skipstore.NewQueryBatch(slices.Values(d.refs))
+			require.NoError(t, s.ListPacks(t.Context(), d.refs[perDay]))
+			var fetches sync.WaitGroup
+			for i := range waiting {
+				fetches.Go(func() { s.FetchCopy(t.Context(), &d.refs[i], batch, func() bool { return true }) })
+			}
+			fetches.Wait()
+			time.Sleep(time.Second)
+			c := s.CachedCopy(nil, &d.refs[perDay], batch)
+			require.Equal(t, ahead, c != nil && c.Blocks[0].MinTime == chunks[perDay][0].Timestamp)
+		})
+	}
+}
