@@ -1,6 +1,11 @@
 package skipindex
 
-import "logstore/pkg/model"
+import (
+	"slices"
+
+	"logstore/pkg/format/skipindex/column"
+	"logstore/pkg/model"
+)
 
 const (
 	// maxTinyObject bounds the object of a tiny chunk. A request costs more CPU time than reading all its lines.
@@ -76,6 +81,37 @@ func (o *ChunkIndex) dropFieldColumns() {
 
 // LacksFilter reports whether the chunk has one block, and no Bloom filter.
 func (d *Summary) LacksFilter() bool { return d.parts&flagSingle != 0 && d.zoneSize == 0 }
+
+// LacksPairs reports whether the columns of metadata rule out a predicate that consists of probes of Pair, as the Bloom
+// filter would. record begins with the record of a chunk of one block.
+func LacksPairs(record []byte, predicates []Predicate) bool {
+	for _, d := range predicates {
+		possible := len(d) == 0
+		for i := 0; i < len(d) && !possible; i++ {
+			possible = d[i].value == "" || OpenCached(record).mayHavePair(&d[i])
+		}
+		if !possible {
+			return true
+		}
+	}
+	return false
+}
+
+// mayHavePair reports whether the first block may have the pair of a probe, which knows the name only by its key.
+func (r Cached) mayHavePair(pair *Probe) bool {
+	at, _ := r.rows()
+	var b Block
+	r.block(&b, r.b[at:], nil)
+	b.columns = r.columns(r.b[at:])
+	lacksPair := func(name, section []byte) bool {
+		if pairKey(view(name), pair.value) != pair.terms[0].key {
+			return true
+		}
+		var c column.Column
+		return c.DecodeValues(section) && !slices.Contains(c.Values, pair.value)
+	}
+	return b.MetaBytes > 0 && !b.eachName(lacksPair)
+}
 
 func (o *ChunkIndex) lacksFilter() bool {
 	return len(o.Blocks) == 1 && o.filter.size == 0 && o.Blocks[0].filter.size == 0

@@ -93,7 +93,9 @@ func (s *Store) CopyRulesOut(ref *model.ChunkRef, predicates []skipindex.Predica
 
 // FetchCopy returns a chunk from its copy in the bucket, or nil if the caller has to fetch the chunk's object. It calls
 // isTiny only if a bundle may have the copy.
-func (s *Store) FetchCopy(ctx context.Context, ref *model.ChunkRef, batch *QueryBatch, isTiny func() bool) *chunk.Chunk {
+func (s *Store) FetchCopy(
+	ctx context.Context, ref *model.ChunkRef, batch *QueryBatch, isTiny func() bool,
+) *chunk.Chunk {
 	if !s.Enabled() {
 		return nil
 	}

@@ -2,6 +2,7 @@ package skipstore_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -12,11 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/shortcut"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store/skipstore"
 )
@@ -48,6 +51,33 @@ func TestRepeatedSearchesRestoreFilters(t *testing.T) {
 	const ofFields = `{app="job"} | logfmt | ms > 198`
 	require.Equal(t, plain.run(ofFields, 100), d.run(ofFields, 100))
 	require.Less(t, taken(byCopy, search), 10, "the filters stay when other parts are read")
+}
+
+func TestChunksWithoutFiltersAreRuledOutBeforeTheirPlans(t *testing.T) {
+	chunks := runsOf("job", 64, 12, 1)
+	for run, entries := range chunks {
+		entries[0].Metadata = []model.Pair{{Name: "run", Value: fmt.Sprint("r", run)}}
+	}
+	plain, d := newFlushed(t, false, chunks), newFlushed(t, true, chunks)
+	_, id, _ := strings.Cut(chunks[9][3].Line, " id=")
+	for stage, probe := range map[string]skipindex.Probe{
+		`| run="r9"`:             skipindex.Pair("run", "r9"),
+		fmt.Sprintf("|= %q", id): skipindex.Text(id, false),
+	} {
+		d.open()
+		query := `sum(count_over_time({app="job"} ` + stage + ` [5m]))`
+		for range 2 {
+			require.Equal(t, plain.run(query, 0), d.run(query, 0))
+		}
+		s, batch := d.store.SkipIndexes(), skipstore.NewQueryBatch(slices.Values(d.refs))
+		left := slices.DeleteFunc(slices.Clone(d.refs), func(ref model.ChunkRef) bool {
+			_, byIndex := s.CanSkip(&ref, []skipindex.Predicate{{probe}}, at(0), at(1000))
+			_, byTable := s.Sifted(ref, []skipindex.Predicate{{probe}}, batch)
+			return byIndex || byTable
+		})
+		require.Contains(t, left, d.refs[9], stage)
+		require.Less(t, len(left), 5, stage)
+	}
 }
 
 func TestCopiesGetColumnsOnDemand(t *testing.T) {

@@ -94,15 +94,19 @@ func (s *Store) Sift(
 
 // Sifted is Sift as far as bundles have been sifted. It does not block.
 func (s *Store) Sifted(ref model.ChunkRef, predicates []skipindex.Predicate, batch *QueryBatch) (blocks int, ok bool) {
-	if batch == nil || !batch.sifting.Load() {
+	search := skipindex.SeekIDs(predicates)
+	if batch == nil || search == nil {
 		return 0, false
+	}
+	if !batch.sifting.Load() {
+		return s.knownToLack(&ref, search, &batch.knownIDs)
 	}
 	w := s.wantedWith(ref, batch)
 	if w == nil || w.sieve.Load() == nil {
 		return 0, false
 	}
 	soFar := func(p *wantedBundle) *siftedBundle { return p.sifted.Load() }
-	return w.ruledOut(ref, skipindex.SeekIDs(predicates), soFar)
+	return w.ruledOut(ref, search, soFar)
 }
 
 // ruledOut returns the verdict of the first sifted bundle that has a chunk, in the order of readWanted.
