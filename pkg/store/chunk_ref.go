@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/trace"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -38,8 +40,13 @@ func (p *chunkRef) Ref() (model.ChunkRef, bool) { return p.name.ChunkRef, true }
 
 // Chunk returns a chunk of the bucket that another member found in an index.
 func (s *Store) Chunk(ref model.ChunkRef) logql.LazyChunk {
+	return s.ChunkOf(labels.EmptyLabels(), ref)
+}
+
+// ChunkOf is Chunk for a known stream, whose copies stay in use after delete requests for other streams.
+func (s *Store) ChunkOf(stream labels.Labels, ref model.ChunkRef) logql.LazyChunk {
 	name := &schema.ChunkName{ChunkRef: ref, Layout: s.deps.Periods.LayoutOf(ref.From)}
-	return &chunkRef{store: s, name: name, guard: s.newCopyGuard(ref.Tenant)}
+	return &chunkRef{store: s, name: name, guard: s.newCopyGuard(ref.Tenant, stream)}
 }
 
 // Over returns a store of the same chunks with another index.

@@ -13,14 +13,23 @@ import (
 
 // openCopy returns the chunk from its copy, or nil if its object has to be read.
 func (p *chunkRef) openCopy(ctx context.Context, isTiny func() bool) *chunk.Chunk {
+	return p.useCopy(ctx, p.loadCopy(ctx, isTiny))
+}
+
+// loadCopy returns the copy of the chunk, or nil. It may have deleted lines.
+func (p *chunkRef) loadCopy(ctx context.Context, isTiny func() bool) *chunk.Chunk {
 	if p.name.Sized && p.name.KB > 2*skipindex.MaxTinyBytes>>10 { // This size includes the symbols.
 		return nil
 	}
 	skipIndexes, ref := p.store.skipIndexes, &p.name.ChunkRef
-	c := skipIndexes.CachedCopy(nil, ref, nil)
-	if c == nil {
-		c = skipIndexes.FetchCopy(ctx, ref, p.queryBatch, isTiny)
+	if c := skipIndexes.CachedCopy(nil, ref, nil); c != nil {
+		return c
 	}
+	return skipIndexes.FetchCopy(ctx, ref, p.queryBatch, isTiny)
+}
+
+// useCopy counts and returns a result of loadCopy, unless the guard refuses it.
+func (p *chunkRef) useCopy(ctx context.Context, c *chunk.Chunk) *chunk.Chunk {
 	if !p.mayUseCopy(c) {
 		return nil
 	}
@@ -31,11 +40,19 @@ func (p *chunkRef) openCopy(ctx context.Context, isTiny func() bool) *chunk.Chun
 // readCopy is Read from the copy of a tiny chunk. It returns nil if the chunk's object has to be read.
 func (o *blockReads) readCopy(ctx context.Context, test *logql.EntryTest) *chunk.Chunk {
 	p := o.lc
-	if test != nil && test.TextTest != nil &&
-		p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, test.Predicates(), p.queryBatch) {
+	isRuledOut := func() bool {
+		return test != nil && test.TextTest != nil &&
+			p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, test.Predicates(), p.queryBatch)
+	}
+	if isRuledOut() {
 		return chunk.Placeholder(1)
 	}
-	return p.openCopy(ctx, func() bool { return true })
+	c := p.loadCopy(ctx, func() bool { return true })
+	// A copy that was just fetched can rule out its chunk, whatever was deleted. That costs less than the guard.
+	if p.guard != nil && c != nil && isRuledOut() {
+		return chunk.Placeholder(1)
+	}
+	return p.useCopy(ctx, c)
 }
 
 // CachedBlock returns the only block of the chunk if its copy is cached, for package blockplan. The block is valid

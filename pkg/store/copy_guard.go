@@ -23,8 +23,8 @@ type copyGuard struct {
 	stream  labels.Labels
 }
 
-// newCopyGuard returns a guard for an unknown stream, or nil if the tenant needs none.
-func (s *Store) newCopyGuard(tenant string) *copyGuard {
+// newCopyGuard returns the guard of a stream, or nil if the tenant needs none.
+func (s *Store) newCopyGuard(tenant string, stream labels.Labels) *copyGuard {
 	if s.deps.DeleteHistory == nil {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (s *Store) newCopyGuard(tenant string) *copyGuard {
 	if history == nil {
 		return nil
 	}
-	return &copyGuard{history: history, version: history.Version()}
+	return &copyGuard{history: history, version: history.Version(), stream: stream}
 }
 
 // guardCopies gives the chunks in a result of Select their guards.
@@ -40,7 +40,7 @@ func (s *Store) guardCopies(streams []logql.Stream) {
 	if len(streams) == 0 {
 		return
 	}
-	ofTenant := s.newCopyGuard(streams[0].Chunks[0].(*chunkRef).name.Tenant)
+	ofTenant := s.newCopyGuard(streams[0].Chunks[0].(*chunkRef).name.Tenant, labels.EmptyLabels())
 	if ofTenant == nil {
 		return
 	}

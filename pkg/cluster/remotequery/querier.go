@@ -24,7 +24,7 @@ import (
 type Deps struct {
 	Pool *rpc.Pool
 	// BucketChunk returns the LazyChunk of a chunk in the bucket.
-	BucketChunk func(model.ChunkRef) logql.LazyChunk
+	BucketChunk func(labels.Labels, model.ChunkRef) logql.LazyChunk
 	// OnUploaded is called before an answer is returned if the other member has given up its index files (see
 	// Source.Uploaded). The bucket may then have files that this member was not told of. It may be nil, and must not
 	// block.
@@ -151,17 +151,17 @@ func (r *selectReader) message(b []byte) error {
 	for !d.Failed() && len(d.B) > 0 {
 		s := logql.Stream{Labels: d.labels()}
 		for n := d.Count(1); n > 0 && !d.Failed(); n-- {
-			s.Chunks = append(s.Chunks, r.chunk(d))
+			s.Chunks = append(s.Chunks, r.chunk(d, s.Labels))
 		}
 		r.streams = append(r.streams, s)
 	}
 	return d.err()
 }
 
-func (r *selectReader) chunk(d *decoder) logql.LazyChunk {
+func (r *selectReader) chunk(d *decoder, stream labels.Labels) logql.LazyChunk {
 	kind := d.Byte()
 	if kind == chunkRef {
-		return r.source.deps.BucketChunk(d.ref(r.tenant))
+		return r.source.deps.BucketChunk(stream, d.ref(r.tenant))
 	}
 	p := &remoteChunk{source: r.source, selection: r.selection, key: d.Text(), first: d.Varint(), last: d.Varint()}
 	switch kind {

@@ -63,6 +63,7 @@ type described struct {
 	refs  []model.ChunkRef
 
 	writeThrough bool
+	deleted      func(tenant string) store.DeleteHistory
 }
 
 const (
@@ -160,7 +161,7 @@ func (d *described) open() {
 	p.Schema = 13
 	deps := store.Deps{
 		Periods: schema.Periods{p}, Stores: map[string]store.ObjectStore{"s3": {Bucket: d.Requests}, "filesystem": {Bucket: d.Requests}},
-		Index: d.ship, SkipIndexes: d.cfg, Registerer: d.reg,
+		Index: d.ship, SkipIndexes: d.cfg, Registerer: d.reg, DeleteHistory: d.deleted,
 	}
 	if d.cache != nil {
 		deps.Cache, deps.CacheWritten = d.cache, d.writeThrough
