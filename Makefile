@@ -1,15 +1,18 @@
 # make test needs only Go, make and git. make test-all is the whole suite. Only make tools installs system packages.
 GO      ?= go
+# The path of the checkout may have spaces, so recipes quote it.
 BIN     := $(CURDIR)/bin
 override VERSION := $(or $(VERSION),$(shell ./scripts/version.sh))
-LDFLAGS := -s -w -X main.version=$(VERSION) -X main.revision=$(shell git rev-parse --short HEAD 2>/dev/null) -X main.branch=$(shell git rev-parse --abbrev-ref HEAD 2>/dev/null)
+# A source archive may lie within another repository, and git refuses the checkout of another user. Neither has a revision.
+REVISION := $(if $(wildcard .git),$(shell git rev-parse --short HEAD 2>/dev/null))
+LDFLAGS := -s -w -X main.version=$(VERSION) -X main.revision=$(REVISION) -X main.branch=$(if $(REVISION),$(shell git rev-parse --abbrev-ref HEAD))
 # How long make fuzz and make soak search for new inputs of each fuzz target.
 FUZZTIME ?= 1m
 # How long make soak draws new histories for the model test.
 MODELTIME ?= 2h
 # All tools, tests and the binary are compiled with the same flags, so that each package is compiled once. Without the checkout's path in
 # them, compiled packages serve every checkout on a machine. The linker would drop their debug information anyway.
-COMPILE := -trimpath -gcflags=all=-dwarf=false
+COMPILE := -trimpath -gcflags=all=-dwarf=false $(if $(REVISION),,-buildvcs=false)
 export GOFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS)) $(COMPILE)
 # As the binary is built, so that tests need no second set of compiled packages.
 export CGO_ENABLED ?= 0
@@ -17,7 +20,7 @@ export CGO_ENABLED ?= 0
 tools build check lint unit race fuzz deploy-check model integration-serial integration-parallel: export GOGC ?= 400
 quick-tools local-tools short comparisons model-short smoke planted-bugs: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 4GiB
-TEST := $(CURDIR)/scripts/go-test.sh
+TEST := "$(CURDIR)/scripts/go-test.sh"
 # The newest that Go 1.26 builds.
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.15.4
 
@@ -29,16 +32,16 @@ ui: ## builds the web page anew
 FIREFOX ?= $(shell command -v firefox-esr || command -v firefox)
 ui-firefox: build ## the investigations of the web page in Firefox, which make tools does not install
 	@[ -n "$(FIREFOX)" ] || { echo "Install Firefox (Debian: firefox-esr), or name it: make ui-firefox FIREFOX=PATH"; exit 1; }
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_FIREFOX=$(FIREFOX) $(TEST) -run TestUIFirefox ./integration/ui
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_FIREFOX=$(FIREFOX) $(TEST) -run TestUIFirefox ./integration/ui
 
 pictures: build ## takes the pictures of the web page for the README and the manual
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_PICTURES=1 $(TEST) -run TestUIPictures ./integration/ui
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_PICTURES=1 $(TEST) -run TestUIPictures ./integration/ui
 
 .PHONY: package install build test check tools lint unit race fuzz integration released bench overhead month soak clean manifests deploy-check
 .PHONY: test-all quick-tools local-tools short comparisons model-short smoke race-whole
 
 build: ## the binary, static
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/logstore ./cmd/logstore
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o "$(BIN)/logstore" ./cmd/logstore
 
 test: ## the quick suite; the last lines have the time of each part, and what is left to make test-all
 	@./scripts/test.sh quick
@@ -57,7 +60,7 @@ quick-tools local-tools: %-tools:
 
 smoke: build
 short comparisons model-short smoke: ## the parts of make test
-	LOGSTORE_BIN=$(BIN)/logstore ./scripts/quick.sh $@
+	LOGSTORE_BIN="$(BIN)/logstore" ./scripts/quick.sh $@
 
 lint: ## formatters, linters and the type check of the page; new files get more checks than old ones
 	./scripts/lint.sh
@@ -82,22 +85,22 @@ deploy-check: ## the Kubernetes objects against their types; a module of its own
 
 .PHONY: deploy-test
 deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, oauth2-proxy, MinIO and Kubernetes; as root, no part of make test-all
-	LOGSTORE_BIN=$(BIN)/logstore ./scripts/deploy-test.sh
+	LOGSTORE_BIN="$(BIN)/logstore" ./scripts/deploy-test.sh
 
 .PHONY: clients-test
 clients-test: build ## a cluster with Loki's clients, through faults and both moves; takes LOKI=PATH PROMTAIL=PATH LOGCLI=PATH CANARY=PATH, no part of make test-all
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_CLIENTS=1 LOKI="$(abspath $(LOKI))" PROMTAIL="$(abspath $(PROMTAIL))" LOGCLI="$(abspath $(LOGCLI))" CANARY="$(abspath $(CANARY))" \
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_CLIENTS=1 LOKI="$(abspath $(LOKI))" PROMTAIL="$(abspath $(PROMTAIL))" LOGCLI="$(abspath $(LOGCLI))" CANARY="$(abspath $(CANARY))" \
 		$(TEST) -v -timeout 15m ./integration/clients
 
 # What a release is built for; goreleaser builds the first two systems.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
 cross: ## compiles for each platform, and type-checks all tests for macOS
-	@for p in $(PLATFORMS); do echo $$p; CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/cross/$${p%/*}-$${p#*/}/ ./cmd/logstore || exit 1; done
+	@for p in $(PLATFORMS); do echo $$p; CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o "$(BIN)/cross/$${p%/*}-$${p#*/}/" ./cmd/logstore || exit 1; done
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
 sbom: build ## what the binary is made of, in the format of CycloneDX
-	$(GO) run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0 bin -json -output $(BIN)/logstore.cdx.json $(BIN)/logstore
+	$(GO) run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0 bin -json -output "$(BIN)/logstore.cdx.json" "$(BIN)/logstore"
 
 release-check: ## checks .goreleaser.yaml and builds this platform's binary as a release does; the first time builds goreleaser, some minutes
 	GOFLAGS= $(GO) run $(GORELEASER) check
@@ -128,27 +131,27 @@ planted-bugs: ## shows that the model test finds each bug in integration/model/t
 .NOTPARALLEL:
 integration: integration-serial integration-parallel ## whole processes, real servers
 integration-serial integration-parallel: integration-%: build
-	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh $*
+	LOGSTORE_BIN="$(BIN)/logstore" ./scripts/integration.sh $*
 
 released: build ## only those integration tests that open the data of released versions and compare names and behaviour with theirs
-	LOGSTORE_BIN=$(BIN)/logstore $(TEST) -parallel 4 -run Release ./integration/upgrade
+	LOGSTORE_BIN="$(BIN)/logstore" $(TEST) -parallel 4 -run Release ./integration/upgrade
 
 bench: ## Go benchmarks; compare two runs with benchstat
 	$(GO) test -run '^$$' -bench . -benchmem ./pkg/... ./internal/...
 
 overhead: build ## CPU time of three members for a line, against one member; wants a machine that does nothing else
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -run TestReplicationOverhead ./integration/soak
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 $(GO) test -v -count 1 -run TestReplicationOverhead ./integration/soak
 
 month: build ## round trips of three members, and costs of 100 GB of lines, for a month in S3; 15 minutes and 15 GB of disk, less with LOGSTORE_DAY=300MB
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run '(TestRoundTrips|TestWholeMonth)$$' ./integration/soak
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run '(TestRoundTrips|TestWholeMonth)$$' ./integration/soak
 
 soak: build ## the long forms of the tests, with new seeds and new fuzz inputs
 	LOGSTORE_SOAK=1 $(TEST) -timeout 4h ./cmd/... ./internal/... ./pkg/...
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -tags invariants -run AgainstPlain ./pkg/logql/engine ./pkg/querier
 	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -run 'TestModel$$' ./integration/model
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh serial -timeout 4h
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh parallel -timeout 4h
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 ./scripts/integration.sh serial -timeout 4h
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 ./scripts/integration.sh parallel -timeout 4h
+	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
 	./scripts/fuzz.sh $(FUZZTIME)
 	$(MAKE) race-whole
 
@@ -157,7 +160,7 @@ fresh-checkout-test: ## the commands of the README and the documents on a fresh 
 	./scripts/fresh-checkout-test.sh
 
 clean:
-	rm -rf $(BIN)
+	rm -rf "$(BIN)"
 
 # What people install: packages for Debian and Fedora, an archive and an image, for each processor.
 PACKAGES := $(CURDIR)/dist/packages
@@ -168,6 +171,6 @@ package: ## builds dist/packages
 PREFIX ?= /usr/local
 install: build ## the binary, its manual page and completion below PREFIX
 	install -d $(DESTDIR)$(PREFIX)/bin $(DESTDIR)$(PREFIX)/share/man/man1 $(DESTDIR)$(PREFIX)/share/bash-completion/completions
-	install $(BIN)/logstore $(DESTDIR)$(PREFIX)/bin/logstore
-	$(BIN)/logstore manual >$(DESTDIR)$(PREFIX)/share/man/man1/logstore.1
-	$(BIN)/logstore completion bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/logstore
+	install "$(BIN)/logstore" $(DESTDIR)$(PREFIX)/bin/logstore
+	"$(BIN)/logstore" manual >$(DESTDIR)$(PREFIX)/share/man/man1/logstore.1
+	"$(BIN)/logstore" completion bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/logstore

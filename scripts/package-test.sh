@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs a .deb as people do, in a copy of this system that is gone afterwards, and uses it there: package-test.sh FILE. As root.
 set -euo pipefail
+umask 022 # The user of the store must be able to enter the root of the copy.
 deb=$(realpath "$1")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

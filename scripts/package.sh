@@ -43,7 +43,7 @@ for arch in "$@"; do
 	done
 	scripts/documents.sh "$stage/tar/logstore"
 	cp "$stage/logstore" "$stage"/{logstore.1.gz,completion.*,THIRD-PARTY-NOTICES} LICENSE deploy/package/{logstore.yaml,logstore.service,logstore-push.service,logstore-push.env} "$stage/tar/logstore/"
-	tar -C "$stage/tar" --owner=0 --group=0 -cf - logstore | compress >"$out/logstore_${version}_linux_$arch.tar.gz"
+	tar -C "$stage/tar" --owner=0 --group=0 --mode=go=rX -cf - logstore | compress >"$out/logstore_${version}_linux_$arch.tar.gz"
 	scripts/image.sh archive "$stage/logstore" "$arch" "$version" | compress >"$out/logstore_${version}_linux_$arch.image.tar.gz"
 done
 ls -lh "$out" | awk 'NR > 1 { print $5, $9 }'
