@@ -24,7 +24,8 @@ var hostNames = []string{"logs", "logs-1", "logs-2", "logs-3"}
 
 // bootScript is the first process of a machine. Its root is an overlay of this system whose changes stay in memory,
 // and $1 is mounted on /mnt. When its input ends, the kernel ends all processes and mounts of the machine.
-const bootScript = `mount --make-rprivate /
+const bootScript = `umask 022
+mount --make-rprivate /
 mount -t tmpfs tmpfs "$0"
 cd "$0"
 mkdir upper work root

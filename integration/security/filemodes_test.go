@@ -20,6 +20,7 @@ func TestFileModes(t *testing.T) {
 	dir := t.TempDir()
 	data := filepath.Join(dir, "data")
 	require.NoError(t, os.MkdirAll(filepath.Join(data, "wal"), 0o755)) //nolint:gosec // as older versions created them
+	require.NoError(t, os.Chmod(data, 0o755))                          // whatever the umask is
 	for path, group := range map[string]bool{data: false, filepath.Join(dir, "group"): true} {
 		p := harness.NewProcess(t, dir, "-common.path-prefix="+path)
 		forbidden := fs.FileMode(0o077)

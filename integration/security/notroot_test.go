@@ -33,16 +33,31 @@ func TestLokisPaths(t *testing.T) {
 	inImage(t, "loki", "-config.file=/etc/loki/local-config.yaml")
 }
 
+// publicDir returns a temporary directory that every user can reach. $TMPDIR may belong to root alone.
+func publicDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("/tmp", t.Name())
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
+	require.NoError(t, os.Chmod(dir, 0o755))
+	return dir
+}
+
+// install copies a file and creates its directories, whatever the umask is. If this process wrote a program, a child of
+// a parallel test could inherit the open file: "text file busy".
+func install(t *testing.T, mode, from, to string) {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "install", "-D", "-m", mode, from, to).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+}
+
 // inImage runs the store in a root file system like that of the image, with one writable directory.
 func inImage(t *testing.T, directory string, args ...string) {
 	t.Helper()
 	needs.Linux(t, "the layout of the image")
 	needs.Root(t)
 	const user = 10001
-	dir := t.TempDir()
-	for d := dir; d != "/" && d != os.TempDir(); d = filepath.Dir(d) {
-		require.NoError(t, os.Chmod(d, 0o755))
-	}
+	dir := publicDir(t)
 	binary := filepath.Join(t.TempDir(), "logstore")
 	build := exec.Command("go", "build", "-o", binary, "logstore/cmd/logstore")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
@@ -51,16 +66,10 @@ func inImage(t *testing.T, directory string, args ...string) {
 	} else if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	// If this process wrote the copy, a child of a parallel test could inherit the open file: "text file busy".
-	out, err := exec.CommandContext(t.Context(), "cp", binary, filepath.Join(dir, "logstore")).CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	require.NoError(t, os.Chmod(filepath.Join(dir, "logstore"), 0o555))
+	install(t, "555", binary, filepath.Join(dir, "logstore"))
 	require.NoError(t, os.Mkdir(filepath.Join(dir, directory), 0o700))
 	require.NoError(t, os.Chown(filepath.Join(dir, directory), user, user))
-	config, err := os.ReadFile(filepath.Join(harness.Root, "deploy/local-config.yaml"))
-	require.NoError(t, err)
-	require.NoError(t, os.MkdirAll(filepath.Join(dir, "etc/loki"), 0o755))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "etc/loki/local-config.yaml"), config, 0o644)) //nolint:gosec // as in the image
+	install(t, "644", filepath.Join(harness.Root, "deploy/local-config.yaml"), filepath.Join(dir, "etc/loki/local-config.yaml"))
 	port := testservers.FreePort(t)
 	log := &harness.Tail{}
 	cmd := exec.Command("/logstore", append(args, "-server.http-listen-address=127.0.0.1", fmt.Sprint("-server.http-listen-port=", port),
@@ -105,13 +114,12 @@ func TestDirectoryOfAnotherUser(t *testing.T) {
 	needs.Linux(t, "the layout of the image")
 	needs.Root(t)
 	const user = 10001
-	dir := t.TempDir()
-	for d := dir; d != "/" && d != os.TempDir(); d = filepath.Dir(d) {
-		require.NoError(t, os.Chmod(d, 0o755))
-	}
+	dir := publicDir(t)
 	require.NoError(t, os.Chown(dir, user, user))
 	chunks := filepath.Join(dir, "data", "chunks")
 	p := harness.NewProcess(t, dir)
+	p.Bin = filepath.Join(dir, "logstore") // The checkout may be closed to the user.
+	install(t, "555", harness.Binary(t), p.Bin)
 	p.Through = []string{needs.Program(t, "setpriv"), fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", user), "--clear-groups"}
 	p.Start()
 	require.NoError(t, os.Chown(chunks, 0, 0))

@@ -34,8 +34,8 @@ func TestArchivedChunkHoldsUpOnlyItself(t *testing.T) {
 
 // The bundles of an unreadable table stay, and the other tables get theirs.
 func TestUnreadableTableHoldsUpOnlyItself(t *testing.T) {
-	objstoretest.DropRoot(t)
-	w := newWorld(t, "l29-v12-raw", 1000)
+	var w *world
+	objstoretest.DropRoot(t, func() { w = newWorld(t, "l29-v12-raw", 1000) })
 	w.finish(t)
 	w.ripen(t)
 	all := w.bundles(t)

@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -19,7 +20,9 @@ func printOnce(t *testing.T, template string, e Entry) (string, error) {
 
 func TestTemplateFunctions(t *testing.T) {
 	testshort.Skip(t)
-	t.Setenv("TZ", "UTC")
+	// The process reads TZ only once, perhaps in an earlier test.
+	defer func(zone *time.Location) { time.Local = zone }(time.Local)
+	time.Local = time.UTC
 	entry := Entry{
 		Line:      []byte("run=17 task=backup"),
 		Timestamp: 1768435200123456789,

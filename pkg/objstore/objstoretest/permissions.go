@@ -3,7 +3,10 @@
 package objstoretest
 
 import (
+	"errors"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -12,15 +15,32 @@ import (
 
 // DropRoot makes the process an ordinary user until the test ends, because root may read every file. It must precede
 // the test's first TempDir, and the test cannot be parallel.
-func DropRoot(t *testing.T) {
+//
+// The checkout may be closed to that user. So readFixtures run first, and the user gets their temporary files. Then the
+// test leaves the checkout, so that a later read of a fixture fails on every machine.
+func DropRoot(t *testing.T, readFixtures ...func()) {
 	t.Helper()
-	if os.Geteuid() != 0 {
+	isRoot := os.Geteuid() == 0
+	if isRoot {
+		// The usual directory of temporary files may belong to root alone.
+		t.Setenv("TMPDIR", "/tmp")
+		t.Setenv("GOTMPDIR", "/tmp")
+	}
+	for _, read := range readFixtures {
+		read()
+	}
+	dir := t.TempDir()
+	t.Chdir(dir)
+	if !isRoot {
 		return
 	}
-	// The usual directory of temporary files may belong to root alone.
-	t.Setenv("TMPDIR", "/tmp")
-	t.Setenv("GOTMPDIR", "/tmp")
+
 	const nobody = 65534
+	parent := filepath.Dir(dir) // It has the temporary directories of this test alone.
+	require.NotEqual(t, os.TempDir(), parent)
+	require.NoError(t, filepath.WalkDir(parent, func(path string, _ fs.DirEntry, err error) error {
+		return errors.Join(err, os.Lchown(path, nobody, -1))
+	}))
 	require.NoError(t, syscall.Seteuid(nobody))
 	t.Cleanup(func() { require.NoError(t, syscall.Seteuid(0)) })
 }
