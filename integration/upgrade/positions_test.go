@@ -61,6 +61,22 @@ var containerFormats = map[string]func(at string, r containerRecord) string{
 		}
 		return at + " " + r.stream + " P " + r.text + "\n"
 	},
+	compose: func(_ string, r containerRecord) string { return r.stream + "-1  | " + r.text },
+}
+
+// compose is the saved output of docker compose logs, with a service for each stream. It has only whole lines.
+const compose = "compose"
+
+// withoutServices removes the prefixes of that output, which a follower sends along.
+var withoutServices = strings.NewReplacer("stdout-1  | ", "", "stderr-1  | ", "")
+
+// formatsOf returns the formats in which a release has a position for each stream.
+func formatsOf(r *release) []string {
+	formats := []string{"docker", "kubelet"}
+	if slices.Index(releases, r) >= slices.Index(releases, &release545bb4e0) {
+		formats = append(formats, compose)
+	}
+	return formats
 }
 
 // interruption is a moment at which the follower of a release has ended.
@@ -107,7 +123,7 @@ func TestReleasedPositions(t *testing.T) {
 			}
 			var states map[string]followerState
 			require.NoError(t, json.Unmarshal([]byte(r.read(t, followersFile)), &states))
-			require.Len(t, states, len(containerFormats)*len(interruptions))
+			require.Len(t, states, len(formatsOf(r))*len(interruptions))
 			for name, state := range states {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
@@ -143,7 +159,7 @@ func resumeContainer(t *testing.T, format, positions string) []string {
 func recordFollowers(t *testing.T, r *release) {
 	require.Contains(t, harness.Output(t, "-version"), "version "+r.commit, "LOGSTORE_BIN is not this release")
 	states := map[string]followerState{}
-	for format := range containerFormats {
+	for _, format := range formatsOf(r) {
 		for _, i := range interruptions {
 			states[format+", "+i.name] = i.play(t, format)
 		}
@@ -180,6 +196,9 @@ func (i interruption) play(t *testing.T, format string) followerState {
 
 // writeContainerLog writes records into a file in a new directory, and returns the path of the file.
 func writeContainerLog(t *testing.T, format string, records []containerRecord) string {
+	if format == compose {
+		records = joinParts(records)
+	}
 	var text strings.Builder
 	for n, r := range records {
 		text.WriteString(containerFormats[format](fmt.Sprintf("2025-03-14T08:15:00.%09dZ", (n+1)*20_001), r))
@@ -191,11 +210,19 @@ func writeContainerLog(t *testing.T, format string, records []containerRecord) s
 
 // wholeLines returns the lines whose last parts are among the records.
 func wholeLines(records []containerRecord) (whole []string) {
+	for _, r := range joinParts(records) {
+		whole = append(whole, strings.TrimSuffix(r.text, "\n"))
+	}
+	return whole
+}
+
+// joinParts returns one record for each whole line.
+func joinParts(records []containerRecord) (whole []containerRecord) {
 	begun := map[string]string{}
 	for _, r := range records {
 		begun[r.stream] += r.text
-		if line, ends := strings.CutSuffix(begun[r.stream], "\n"); ends {
-			whole = append(whole, line)
+		if strings.HasSuffix(r.text, "\n") {
+			whole = append(whole, containerRecord{r.stream, begun[r.stream]})
 			delete(begun, r.stream)
 		}
 	}
@@ -236,7 +263,7 @@ func (l *lineReceiver) push(w http.ResponseWriter, req *http.Request) {
 	var pushed []string
 	for _, stream := range body.Streams {
 		for _, entry := range stream.Values {
-			pushed = append(pushed, harness.LinesOf(fmt.Sprint(entry[1]))...)
+			pushed = append(pushed, harness.LinesOf(withoutServices.Replace(fmt.Sprint(entry[1])))...)
 		}
 	}
 	if l.refuses != "" && strings.Contains(strings.Join(pushed, "\n"), l.refuses) {

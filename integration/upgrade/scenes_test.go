@@ -32,12 +32,14 @@ var scenes = []scene{
 	{"metadata", &release5ba9b0f4, playMetadata},
 	{"strict-reads", &release5ba9b0f4, playStrictReads},
 	{"unsettled-state", &release5ba9b0f4, playUnsettledState},
+	{"export", &release545bb4e0, playExport},
 }
 
 const (
 	allStreams  = `query={app=~".+"}`
 	shopStream  = `query={app="shop"}`
 	countByApp  = `query=sum by (app) (count_over_time({app=~".+"}[1h]))`
+	exportPath  = "/logstore/api/v1/export"
 	tenantName  = "X-Scope-OrgID"
 	ruleGroup   = `{name: g, rules: [{alert: A, expr: 'count_over_time({app="none"}[1m]) > 0'}]}`
 	sceneConfig = "common: {path_prefix: data}\npattern_ingester: {enabled: true}\n" +
@@ -426,6 +428,36 @@ func playMetadata(o *observer) {
 	o.send(http.MethodPost, "/flush", "", "wait=maybe")
 	o.send(http.MethodPost, "/flush", "", "wait=true")
 	read(o.with("flushed"))
+}
+
+// playExport exports lines in each format, before and after a flush, and then from a store that lacks them.
+func playExport(o *observer) {
+	p := o.start(fmt.Sprintf(twoStoresConfig, "wrong", "second", "filesystem"))
+	o.push()
+	read := func(o *observer) {
+		o.get(exportPath, allStreams)
+		o.get(exportPath, shopStream, "format=text")
+		o.get(exportPath, shopStream, "labels=false", "direction=forward", "limit=3")
+		o.with("categorized", "X-Loki-Response-Encoding-Flags", "categorize-labels").get(exportPath, shopStream)
+		o.command("query", "-limit=0", "-batch=10", "-output=jsonl", `{app="shop"}`)
+	}
+	read(o)
+	o.get(exportPath, `query={app="none"}`)
+	o.send(http.MethodPost, exportPath, "", shopStream)
+	o.get(exportPath, countByApp)
+	o.get(exportPath, shopStream, "format=xml")
+	o.get(exportPath, shopStream, "limit=-1")
+	o.get(exportPath)
+	o.send(http.MethodPost, "/flush", "", "wait=true")
+	read(o.with("flushed"))
+	require.NoError(o.t, p.Stop(), p.Log())
+
+	o.start(fmt.Sprintf(twoStoresConfig, "right", "second", "filesystem"))
+	o.await(".warnings list", "query_range", allStreams)
+	lacking := o.with("lines are missing")
+	lacking.get(exportPath, allStreams)
+	lacking.get(exportPath, allStreams, "incomplete=ok")
+	lacking.get(exportPath, allStreams, "incomplete=ok", "format=text")
 }
 
 const twoStoresConfig = `auth_enabled: false
