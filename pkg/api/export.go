@@ -32,7 +32,7 @@ type exportOptions struct {
 }
 
 // export streams all entries of a log query. Its status is sent before its outcome is known. So JSON lines end with a
-// record of the outcome, and a failure also aborts the response, which every HTTP/1.1 client reports.
+// record of the outcome, and a failure also aborts the response.
 func (a *API) export(w http.ResponseWriter, r *http.Request) error {
 	req, opts, err := a.exportParams(r)
 	if err != nil {
@@ -93,6 +93,10 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 
 	_, isLog := req.Expr.(*syntax.LogQuery)
 	switch {
+	case skipsBytes(r):
+		// The status is not 416, which wget and curl take to mean that their file is complete already.
+		in.fail(badRequest("an export cannot be resumed at a byte (header Range), because its bytes differ each time: " +
+			"remove the partial file and start again, or use logstore query, which resumes by itself"))
 	case !isLog:
 		in.fail(badRequest("only log queries can be exported: send a metric query to /loki/api/v1/query_range"))
 	case req.Limit < 0:
@@ -110,6 +114,13 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 			"or HTTP/1.1 (in nginx: proxy_http_version 1.1)"))
 	}
 	return req, opts, in.err
+}
+
+// skipsBytes reports whether a request asks for a range of bytes that starts above zero. Ignoring the range is not
+// enough: wget then drops as many bytes of the new export, and appends the rest to those of the old one.
+func skipsBytes(r *http.Request) bool {
+	ranges, ok := strings.CutPrefix(strings.ToLower(r.Header.Get("Range")), "bytes=")
+	return ok && !strings.HasPrefix(strings.TrimSpace(ranges), "0-")
 }
 
 // passesHTTP10 reports whether a request has used HTTP/1.0 on its way, as far as proxies tell.

@@ -184,6 +184,22 @@ func TestExportRefusesBadRequests(t *testing.T) {
 	}
 }
 
+func TestExportIsNotResumedAtAByte(t *testing.T) {
+	for _, format := range []string{"format=text", "format=jsonl"} {
+		for _, ranges := range []string{"bytes=1-", "bytes=500000-", "Bytes=10-20", "bytes=-500"} {
+			status, body, _ := download(t, &pagedQuerier{pages: 2}, false, format, "Range", ranges)
+			require.Equal(t, http.StatusBadRequest, status, ranges)
+			require.Contains(t, body, "logstore query")
+		}
+		_, whole, _ := download(t, &pagedQuerier{pages: 2}, false, format)
+		for _, ranges := range []string{"bytes=0-", "bytes=0-1", "lines=5-"} {
+			status, body, _ := download(t, &pagedQuerier{pages: 2}, false, format, "Range", ranges)
+			require.Equal(t, http.StatusOK, status, ranges)
+			require.Equal(t, whole, body)
+		}
+	}
+}
+
 func TestFailedExportHasStatistics(t *testing.T) {
 	_, body, _ := download(t, &pagedQuerier{pages: 2, err: querier.ErrTimeout}, false, "explain=true")
 	require.Regexp(t, `{"status":"error".*"stats":{.*"explain":{`, body)

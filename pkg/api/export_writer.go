@@ -273,6 +273,7 @@ func (b *exportBody) prepareWrite() {
 		h.Set("Content-Type", b.contentType)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Cache-Control", "no-store")
+		h.Set("Accept-Ranges", "none")
 		h.Set("X-Accel-Buffering", "no") // nginx would write the export of a slow client to its disk.
 		if b.compress {
 			h.Set("Content-Encoding", "gzip")
