@@ -413,7 +413,7 @@ func (a *App) Run(ctx context.Context) error {
 	waiting.Go(func() { a.findUncovered(starting) })
 	waiting.Go(func() { a.checkLokiWAL(starting) })
 	a.logger.Info("logstore started", "version", a.build.Version, "http", srv.Addr(), "grpc", grpcAddr, "target", a.cfg.Target)
-	a.logger.Info("listening", "api", a.address(srv, "/loki/api/v1/"), "page", a.address(srv, "/ui/"), "open_to", a.openTo(srv))
+	a.logPorts(srv.Addr(), grpcAddr)
 	parts.Wait(a.stopping.c)
 	started() // cancels what still waits for the start, also if ctx has not ended
 	waiting.Wait()

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"crypto/rand"
 	"os"
 	"os/signal"
 	"syscall"
@@ -31,13 +30,4 @@ func notifyHangups() chan os.Signal {
 // runAuth reloads the file of users periodically, and at once on SIGHUP.
 func (a *App) runAuth(ctx context.Context) error {
 	return a.auth.Run(ctx, a.hangups)
-}
-
-// clusterSecret is the secret that other members must send when they call this one. A single store with users
-// rejects all such calls: its port for members would bypass the users.
-func (a *App) clusterSecret() string {
-	if s := a.set.RPC.Secret; s != "" || a.set.Clustered || a.set.Users.File == "" {
-		return s
-	}
-	return rand.Text()
 }

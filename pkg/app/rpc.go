@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net"
 
@@ -22,8 +23,12 @@ import (
 // rpcConfig returns the configuration of calls between members.
 func (a *App) rpcConfig() (rpc.Config, error) {
 	c := a.set.RPC
-	c.Secret, c.Tracer = a.clusterSecret(), a.tracer
-	c.Network = a.env.Network
+	c.Tracer, c.Network = a.tracer, a.env.Network
+	if !a.set.Clustered {
+		// No member exists that could call, and a call would bypass whatever guards the HTTP port. So the store asks for
+		// a secret that nobody knows. Health checks need none.
+		c.Secret, c.OldSecret = rand.Text(), ""
+	}
 	var err error
 	if t := a.set.Server.GRPC.TLS; t != nil {
 		if c.Server.TLS, err = a.serverTLS("grpc", t); err != nil {

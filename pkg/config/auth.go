@@ -89,8 +89,7 @@ func (c *Config) authWarnings(warn func(format string, args ...any), gossip bool
 	if a.File == "" {
 		return
 	}
-	verified := s.GRPCTLSConfig.Enabled() && s.GRPCTLSConfig.ClientAuthType == "RequireAndVerifyClientCert"
-	if gossip && !verified && a.ClusterSecret == "" {
+	if gossip && !s.GRPCTLSConfig.VerifiesClients() && a.ClusterSecret == "" {
 		warn("logstore.auth guards HTTP alone: whoever reaches the gRPC port %d can read and write all tenants. Set logstore.auth.cluster_secret, or "+
 			"server.grpc_tls_config with client_auth_type RequireAndVerifyClientCert", s.GRPCListenPort)
 	}

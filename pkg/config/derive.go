@@ -28,6 +28,7 @@ func (d deriver) run() {
 	d.commonStorage()
 	d.rings()
 	d.bareHosts()
+	d.grpcAddress()
 	d.replicationFactor()
 	d.oldKeys()
 	d.caches()
@@ -49,6 +50,19 @@ func (d deriver) bareHosts() {
 			*host = (*host)[1 : len(*host)-1]
 		}
 	}
+}
+
+// grpcAddress makes the gRPC port of a store without a cluster listen where its HTTP port does. A member of a cluster
+// may serve HTTP to a local proxy alone, and must still be reachable by its peers.
+func (d deriver) grpcAddress() {
+	s := &d.c.Server
+	clustered := d.c.Ingester.Lifecycler.Ring.KVStore.Store == RingMemberlist
+	if clustered || s.GRPCListenAddress != "" || s.HTTPListenAddress == "" {
+		return
+	}
+	// The network comes along, because an IPv6 address cannot be bound with tcp4.
+	s.GRPCListenAddress, s.GRPCListenNetwork = s.HTTPListenAddress, s.HTTPListenNetwork
+	d.c.positions.from["server.grpc_listen_address"] = "server.http_listen_address"
 }
 
 // isSet reports whether a key, or one below it, was set.

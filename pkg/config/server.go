@@ -50,3 +50,8 @@ type ServerTLS struct {
 func (t ServerTLS) Enabled() bool {
 	return (t.Cert != "" || t.CertFile != "") && (t.Key != "" || t.KeyFile != "")
 }
+
+// VerifiesClients reports whether the server accepts only clients with a valid certificate.
+func (t ServerTLS) VerifiesClients() bool {
+	return t.Enabled() && t.ClientAuthType == "RequireAndVerifyClientCert"
+}

@@ -96,3 +96,22 @@ func TestVerifySockets(t *testing.T) {
 		require.ErrorContains(t, err, want, args)
 	}
 }
+
+func TestGRPCFollowsHTTPWithoutACluster(t *testing.T) {
+	const local = "-server.http-listen-address=127.0.0.1 "
+	for flags, want := range map[string]string{
+		"":                                     "tcp :9095",
+		local:                                  "tcp 127.0.0.1:9095",
+		local + "-server.grpc-listen-address=": "tcp 127.0.0.1:9095",
+		local + "-server.grpc-listen-address=0.0.0.0": "tcp 0.0.0.0:9095",
+		local + "-memberlist.join=127.0.0.1":          "tcp :9095",
+
+		"-server.http-listen-address=::1 -server.grpc-listen-network=tcp4": "tcp [::1]:9095",
+	} {
+		setup, err := config.Load(strings.Fields(flags), os.LookupEnv)
+		require.NoError(t, err)
+		settings, err := New(setup.Config, host)
+		require.NoError(t, err)
+		require.Equal(t, want, settings.Server.GRPC.Network+" "+settings.Server.GRPC.Address, flags)
+	}
+}
