@@ -88,6 +88,11 @@ class Bucket(http.server.ThreadingHTTPServer):
                 elif kind_of(key) in ("index", "skip"):
                     stored.modified -= 2 * HOUR
 
+    def remove(self, prefix: str) -> None:
+        with self.lock:
+            for key in [key for key in self.objects if key.startswith(prefix)]:
+                self.delete(key)
+
     def answer(self, verb: str, key: str, query: dict[str, str], headers: Headers, body: bytes) -> Response:
         if verb == "GET" and not key:
             verb, key = "LIST", query.get("prefix", "")

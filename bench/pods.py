@@ -1,5 +1,6 @@
-"""Generates the pods, lines and pushes of live.py, export.py and weeks.py."""
+"""Generates the pods, lines and pushes of live.py, export.py, weeks.py and releases.py."""
 import random
+from collections.abc import Iterable
 
 from recent import SECOND
 
@@ -49,6 +50,10 @@ def duration(n: int) -> int:
 FORMATS = {"shop": json_line, "system": logfmt_line, "orders": plain_line, "jobs": logfmt_line}
 
 
+def label_text(labels: dict[str, str]) -> str:
+    return "{" + ", ".join(f'{name}="{value}"' for name, value in labels.items()) + "}"
+
+
 class Pod:
     """A stream with the labels that an agent on Kubernetes gives it."""
 
@@ -65,7 +70,7 @@ class Pod:
             "pod": f"{app}-{rng.getrandbits(40):010x}",
             "service_name": app,
         }
-        self.labels = "{" + ", ".join(f'{name}="{value}"' for name, value in labels.items()) + "}"
+        self.labels = label_text(labels)
 
     def entries(self, start: int, end: int, count: int) -> list[Entry]:
         """Returns entries strictly between two seconds. The stores count a line on a bound to different steps."""
@@ -91,14 +96,20 @@ def field(number: int, value: bytes) -> bytes:
     return b"%c%b%b" % (number << 3 | 2, varint(len(value)), value)
 
 
-def encode_entry(entry: Entry) -> bytes:
+def encode_entry(entry: Entry, metadata: dict[str, str] | None = None) -> bytes:
     ts, line = entry
     timestamp = b"\x08" + varint(ts // SECOND) + b"\x10" + varint(ts % SECOND)
-    return field(2, field(1, timestamp) + field(2, line.encode()))
+    message = field(1, timestamp) + field(2, line.encode())
+    for name, value in (metadata or {}).items():
+        message += field(3, field(1, name.encode()) + field(2, value.encode()))
+    return field(2, message)
 
 
 def encode(batch: Batch) -> bytes:
+    return encode_streams((pod.labels, map(encode_entry, entries)) for pod, entries in batch)
+
+
+def encode_streams(streams: Iterable[tuple[str, Iterable[bytes]]]) -> bytes:
     """Returns the body of a push: protobuf, as one literal of snappy's format."""
-    streams = (field(1, pod.labels.encode()) + b"".join(map(encode_entry, entries)) for pod, entries in batch)
-    message = b"".join(field(1, stream) for stream in streams)
+    message = b"".join(field(1, field(1, labels.encode()) + b"".join(entries)) for labels, entries in streams)
     return varint(len(message)) + b"\xfc" + (len(message) - 1).to_bytes(4, "little") + message
