@@ -77,3 +77,36 @@ func TestCrashWhileADirectoryIsAdded(t *testing.T) {
 		})
 	}
 }
+
+// A single store moves from its own directory to a bucket, crashes, and runs on the directory again for a while.
+func TestChangesAfterAnInterruptedCopyHold(t *testing.T) {
+	for _, withLogs := range []bool{false, true} {
+		for _, removed := range []int{1, 2} {
+			for writes, crashed := int64(0), true; crashed; writes++ {
+				scenario(t, "", func(_ *testing.T, m *member, disk, bucket *server) {
+					m.label, m.defined, disk.private = "", []*server{bucket}, true
+					names := []string{"a", "b"}
+					m.restart(disk)
+					m.put(names...)
+					m.shutDown()
+					p := m.open(bucket, disk)
+					p.writesLeft.Store(writes)
+					m.start(p)
+					crashed = p.crashed.Load()
+					m.kill()
+
+					if withLogs {
+						m.restart(disk, newServer("logs")) // Beside another store the directory gets a record.
+					} else {
+						m.restart(disk)
+					}
+					for _, name := range names[:removed] {
+						m.remove(name)
+					}
+					m.restart(bucket, disk)
+					m.requireSettled(names[removed:]...)
+				})
+			}
+		}
+	}
+}

@@ -29,6 +29,7 @@ var (
 type server struct {
 	*objstoretest.Memory
 	name     string
+	private  bool
 	down     atomic.Bool
 	requests atomic.Int64
 	// writeError, if it is set, is the answer to all writes.
@@ -151,7 +152,7 @@ func (m *member) open(stores ...*server) *process {
 		cfg.Index = m.index.name
 	}
 	for _, s := range stores {
-		cfg.Stores = append(cfg.Stores, Store{Bucket: objstore.Guarded(client{s, p})})
+		cfg.Stores = append(cfg.Stores, Store{Bucket: objstore.Guarded(client{s, p}), Private: s.private})
 	}
 	defined := m.defined
 	if directory := m.directory; directory != nil {

@@ -151,6 +151,14 @@ func (i Item) hash() string {
 	return hash(i.Body)
 }
 
+func hashes(items map[string]Item) map[string]string {
+	byKey := map[string]string{}
+	for key, item := range items {
+		byKey[key] = item.hash()
+	}
+	return byKey
+}
+
 func (h *Home) readItems(ctx context.Context, b objstore.Bucket) (map[string]Item, error) {
 	items, err := h.cfg.Items.Read(ctx, b)
 	if err != nil {

@@ -52,10 +52,6 @@ func (h *Home) Migrate(ctx context.Context, items map[string]Item, to *Home, wri
 		return 0, err
 	}
 
-	hashes := map[string]string{}
-	for key, item := range items {
-		hashes[key] = item.hash()
-	}
 	if r.State != stateHome {
 		r = record{ID: rand.Text(), State: stateHome}
 	}
@@ -63,7 +59,7 @@ func (h *Home) Migrate(ctx context.Context, items map[string]Item, to *Home, wri
 	if r.Migrated == nil {
 		r.Migrated = map[string]map[string]string{}
 	}
-	r.Migrated[h.Name()] = hashes
+	r.Migrated[h.Name()] = hashes(items)
 	if err := to.cfg.Items.WriteJournal(ctx, h, target, items); err != nil {
 		return 0, err
 	}

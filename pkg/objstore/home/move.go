@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"syscall"
 
 	"logstore/internal/diskbudget"
@@ -105,7 +106,7 @@ func (h *Home) claim(ctx context.Context, s *survey) (r record, err error) {
 	switch r = f.record; {
 	case f.err != nil || r.State == "" && isOnlyDirectory:
 	case r.State == "":
-		r, err = h.createRecord(ctx, f.Bucket, record{ID: rand.Text(), State: stateHome})
+		r, err = h.createRecord(ctx, f.Bucket, record{ID: rand.Text(), State: stateHome, Copying: r.Copying})
 		if err == nil && r.State != stateHome {
 			err = errOvertaken
 		}
@@ -151,14 +152,46 @@ func (h *Home) collect(ctx context.Context, s *survey, home *record) error {
 		if err == nil && f.State == "" {
 			mirror, err = h.isMirror(ctx, f.Bucket)
 		}
-		if err = cmp.Or(f.err, err); err == nil && len(items) > 0 && !mirror {
-			if err = h.carry(ctx, items, f, &finding{Store: h.configured()}); err == nil {
-				err = h.markDeparture(ctx, f, home)
-			}
+		if err = cmp.Or(f.err, err); err == nil && len(items)+len(f.Copying) > 0 && !mirror {
+			err = h.collectFrom(ctx, f, items, home)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// collectFrom adds the items of a directory to the home. After a crash the operator may go back to the directory, and
+// clients may delete items there that the home has got already. So the directory first notes what is being copied.
+func (h *Home) collectFrom(ctx context.Context, from *finding, items map[string]Item, home *record) error {
+	to := &finding{Store: h.configured()}
+	if err := h.updateCopies(ctx, items, from.Copying[to.Name()]); err != nil {
+		return err
+	}
+	noted := from.record
+	noted.Copying = map[string]map[string]string{to.Name(): hashes(items)}
+	if err := h.writeRecord(ctx, from.Bucket, noted); err != nil && !takesNoWrites(err) {
+		return err
+	}
+	if err := h.carry(ctx, items, from, to); err != nil {
+		return err
+	}
+	return h.markDeparture(ctx, from, home)
+}
+
+// updateCopies replaces or removes what an interrupted copy has left in the home, unless it was changed there. copied
+// has the hashes of that copy, and items are those of its source today.
+func (h *Home) updateCopies(ctx context.Context, items map[string]Item, copied map[string]string) error {
+	if len(copied) == 0 {
+		return nil
+	}
+	to := h.configured().Bucket
+	there, err := h.readItems(ctx, to)
+	if err != nil {
+		return err
+	}
+	c := merge(items, there, copied)
+	maps.DeleteFunc(c.put, func(key string, _ Item) bool { return there[key].hash() != copied[key] })
+	return h.apply(ctx, to, c)
 }

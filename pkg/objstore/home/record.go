@@ -44,6 +44,9 @@ type record struct {
 	Origin origin `json:"origin,omitzero"`
 	// Migrated has the hashes of the items that each source of a migration had last, by the name of the source.
 	Migrated map[string]map[string]string `json:"migrated,omitempty"`
+	// Copying has the hashes of the items that a member has begun to copy from its own directory, by the name of the
+	// home. A directory may have a record with this field and no State.
+	Copying map[string]map[string]string `json:"copying,omitempty"`
 }
 
 // same reports whether two records describe the same stay of the same state.
