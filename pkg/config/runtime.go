@@ -31,6 +31,8 @@ type Runtime struct {
 
 	// last has the texts of the last loaded files. Only Load and Run use it, and Run begins after Load.
 	last [][]byte
+	// noEffect has their keys without effect.
+	noEffect []string
 }
 
 // NewRuntime returns a Runtime. Call Load once before the store starts, and then Run.
@@ -108,12 +110,22 @@ func (f RuntimeFile) read() (files []string, texts [][]byte, err error) {
 
 // ReadOverrides returns the limits of the tenants in the runtime file, none without a file.
 func (c *Config) ReadOverrides() (map[string]limits.Limits, error) {
+	tenants, _, err := c.CheckOverrides()
+	return tenants, err
+}
+
+// CheckOverrides is ReadOverrides with warnings of probable mistakes and of keys without effect.
+func (c *Config) CheckOverrides() (tenants map[string]limits.Limits, warnings []string, err error) {
 	files, texts, err := c.RuntimeConfig.read()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	tenants, _, err := readTenants(files, texts, c.Limits.Limits)
-	return tenants, err
+	tenants, noEffect, err := readTenants(files, texts, c.Limits.Limits)
+	warnings = c.OverrideWarnings(tenants)
+	for _, path := range noEffect {
+		warnings = append(warnings, path+" in the runtime file has no effect")
+	}
+	return tenants, warnings, err
 }
 
 // readTenants returns the limits of tenants and the keys without effect. Later files override earlier ones.
@@ -154,10 +166,28 @@ func (r *Runtime) load() error {
 	for _, warning := range r.warnings(tenants) {
 		r.log.Warn("runtime configuration has a probable mistake", "warning", warning)
 	}
-	if len(noEffect) > 0 {
-		r.log.Warn("runtime configuration keys have no effect", "keys", strings.Join(noEffect, ", "))
+	if len(noEffect) > 0 && !slices.Equal(noEffect, r.noEffect) {
+		r.log.Warn("runtime configuration keys have no effect", "keys", abridgeKeys(noEffect))
 	}
+	r.noEffect = noEffect
 	return nil
+}
+
+// abridgeKeys joins the paths of keys for the log. Thousands of tenants may have the same key, so it names only a few.
+func abridgeKeys(paths []string) string {
+	const pathsPerKey = 10
+	var named []string
+	counts := map[string]int{}
+	for _, path := range paths {
+		name := path[strings.LastIndexByte(path, '.')+1:]
+		if counts[name]++; counts[name] <= pathsPerKey {
+			named = append(named, path)
+		}
+	}
+	if more := len(paths) - len(named); more > 0 {
+		named = append(named, fmt.Sprintf("and %d more that logstore config check lists", more))
+	}
+	return strings.Join(named, ", ")
 }
 
 // overridesFile is the runtime file. Each tenant's limits begin as the defaults.
@@ -206,8 +236,32 @@ func readOverrides(file string, text []byte, defaults limits.Limits, tenants map
 	if len(d.errs) > 0 {
 		return nil, d.errs.Sorted()
 	}
+	for path := range d.leaves {
+		if out.isUnread(path, d.texts[path]) {
+			d.noEffect = append(d.noEffect, path)
+		}
+	}
 	slices.Sort(d.noEffect)
+	if d.trailing != nil {
+		d.noEffect = append(d.noEffect, "the text after the syntax error at "+d.trailing.At.String())
+	}
 	return d.noEffect, nil
+}
+
+// isUnread reports whether a path names a tenant's limit that would have no effect in the main file either.
+func (f *overridesFile) isUnread(path, text string) bool {
+	// The name of a tenant may have dots.
+	for block := parentOf(path); block != ""; block = parentOf(block) {
+		if _, isTenant := f.Overrides[strings.TrimPrefix(block, "overrides.")]; isTenant {
+			limit := "limits_config" + path[len(block):]
+			if same, ok := sameKeys[parentOf(limit)]; ok { // The limit overrides a key of the ruler.
+				limit = same + limit[len(parentOf(limit)):]
+			}
+			// The built-in value of a limit depends on no other key.
+			return WithoutEffect(limit) && !new(Config).happensAnyway(limit, text)
+		}
+	}
+	return false
 }
 
 // noteGivenLimits notes which limits of metadata are among the keys that were set below a prefix.

@@ -2,6 +2,7 @@ package config
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -166,4 +167,55 @@ func (l *lockedLog) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
+}
+
+func TestUnreadLimitsOfTenantsAreReported(t *testing.T) {
+	for text, want := range map[string]string{
+		"s3_sse_kms_key_id: key":                                  "s3_sse_kms_key_id",
+		"shard_streams: {time_sharding_enabled: true}":            "shard_streams.time_sharding_enabled",
+		"ruler_remote_write_queue_retry_on_ratelimit: false":      "ruler_remote_write_queue_retry_on_ratelimit",
+		"ruler_remote_write_queue_retry_on_ratelimit: true":       "",
+		"ruler_alertmanager_config: {enable_alertmanager_v2: no}": "ruler_alertmanager_config.enable_alertmanager_v2",
+		"allow_deletes: true":                                     "allow_deletes",
+		"max_line_size: 1KB":                                      "",
+	} {
+		c := Default()
+		c.AuthEnabled, c.RuntimeConfig.File = true, filepath.Join(t.TempDir(), "overrides.yaml")
+		require.NoError(t, os.WriteFile(c.RuntimeConfig.File, []byte("overrides: {a: {}, a.b: {"+text+"}}"), 0o600))
+		_, warnings, err := c.CheckOverrides()
+		require.NoError(t, err)
+		if want != "" {
+			want = "overrides.a.b." + want + " in the runtime file has no effect"
+		}
+		require.Equal(t, want, strings.Join(warnings, "\n"))
+	}
+}
+
+func TestKeysWithoutEffectAreLoggedWhenTheyChange(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "overrides.yaml")
+	r, _, out := newRuntime(t, time.Second, file)
+	text := "overrides:\n"
+	warningsAfter := func(more string) int {
+		text += more
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		require.NoError(t, r.Load())
+		return strings.Count(out.String(), "keys have no effect")
+	}
+	require.Zero(t, warningsAfter(""))
+	for i := range 30 {
+		text += fmt.Sprintf("  t%d: {s3_sse_kms_key_id: hush}\n", i)
+	}
+	require.Equal(t, 1, warningsAfter(""))
+	require.Contains(t, out.String(), "and 20 more")
+	require.Equal(t, 1, warningsAfter("  y: {max_line_size: 1KB}\n"))
+	require.Equal(t, 2, warningsAfter("  z: {s3_sse_type: SSE-S3}\n"))
+	require.Contains(t, out.String(), "overrides.z.s3_sse_type")
+	require.NotContains(t, out.String(), "hush")
+}
+
+func TestTextAfterTheRuntimeDocumentIsReported(t *testing.T) {
+	text := []byte("  overrides:\na: {}\n")
+	_, ignored, err := readTenants([]string{"o.yaml"}, [][]byte{text}, limits.DefaultLimits())
+	require.NoError(t, err)
+	require.Contains(t, strings.Join(ignored, ""), "syntax error at o.yaml")
 }

@@ -70,11 +70,11 @@ func (s *Settings) files(machine Host) error {
 
 // overrides reads the limits of single tenants, and validates the settings that result from them.
 func (s *Settings) overrides() error {
-	tenants, err := s.cfg.ReadOverrides()
+	tenants, warnings, err := s.cfg.CheckOverrides()
 	if err != nil {
 		return err
 	}
-	s.FileWarnings = append(s.FileWarnings, s.cfg.OverrideWarnings(tenants)...)
+	s.FileWarnings = append(s.FileWarnings, warnings...)
 	var errs []error
 	for _, tenant := range slices.Sorted(maps.Keys(tenants)) {
 		lim := tenants[tenant]
