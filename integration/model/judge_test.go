@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/compactor"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
@@ -342,7 +343,7 @@ func hasSearch(query string) bool { return strings.Contains(query, "__search__")
 
 // askUncertain judges a query over optional lines by the lines that the member lists before and after it.
 func (w *world) askUncertain(m *member, q *Query, last *repetition) {
-	w.eventually(stale, func() string {
+	w.eventually(stale, w.tablesAgreeBy(q), func() string {
 		before, complete := w.list(m, q.Tenant, q.Window)
 		last.result = nil // The lines may have changed between the last listing and its answer.
 		diff := w.compare(m, q, before, last)
@@ -356,16 +357,30 @@ func (w *world) askUncertain(m *member, q *Query, last *repetition) {
 	})
 }
 
+// tablesAgreeBy returns until when a query and a listing may differ in expired lines, or zero. A chunk across midnight
+// leaves the tables of its two days one after the other, and the lookback of a metric query reads a table that the same
+// split of a listing does not. If a fault has stopped the compactor in between, its successor waits for the lease.
+func (w *world) tablesAgreeBy(q *Query) time.Time {
+	from, to := w.cfg.window(q.Window)
+	isOneDay := from.Truncate(day).Equal(to.Truncate(day))
+	if isOneDay || !slices.ContainsFunc(w.oracle.within(q.Tenant, from, to), w.oracle.mayExpire) {
+		return time.Time{}
+	}
+	// A pass begins to watch the lease, and another one takes it. Files are removed after the grace period, and
+	// members notice that with their next listing.
+	return w.disturbed.Add(compactor.DefaultConfig.LockTTL + 2*compactionInterval + 3*resyncInterval)
+}
+
 // eventually fails if a difference lasts in a calm cluster. Members learn at different times that retention has removed
-// a day, so the difference may last as long as members use an old listing of the index.
-func (w *world) eventually(violation string, differs func() string) {
+// a day, so the difference may last as long as members use an old listing of the index, and until notBefore.
+func (w *world) eventually(violation string, notBefore time.Time, differs func() string) {
 	for attempt := 0; ; attempt++ {
 		wasCalm := w.calm()
 		diff := differs()
 		if diff == "" || !wasCalm || !w.calm() {
 			return
 		}
-		if attempt == 2 {
+		if attempt >= 2 && time.Now().After(notBefore) {
 			w.fail(violation, "%s", diff)
 		}
 		time.Sleep(2 * resyncInterval)

@@ -134,7 +134,7 @@ var nameQueries = map[string]nameQuery{
 // askNames asks for names several times, and compares them with those of a query that no cache has seen.
 func (w *world) askNames(m *member, q *Query, times int) {
 	for range times {
-		w.eventually(stale, func() string {
+		w.eventually(stale, time.Time{}, func() string {
 			fresh, freshComplete := w.names(m, q, w.fresh(q.Text))
 			got, complete := w.names(m, q, q.Text)
 			for _, name := range got {
