@@ -262,6 +262,44 @@ func TestCrashWhileStateIsCopied(t *testing.T) {
 	}
 }
 
+// The store of the state is missing from the configuration for one start.
+func TestRemovalsInDoubtAreRefused(t *testing.T) {
+	t.Parallel()
+	s := newPeriodStores(t)
+	p := s.newProcess()
+	right := layout{first: "one", next: "two", rules: "two"}
+	s.run(p, right)
+	s.pushLines(p)
+	s.create(p, "a")
+	id := s.found(p, "/loki/api/v1/delete", `"request_id":"(\w+)"`)[0]
+	require.NoError(t, p.Stop())
+
+	wrong, err := os.ReadFile(s.configure(p.Dir, layout{first: "one", rules: "one"}))
+	require.NoError(t, err)
+	harness.WriteFile(t, p.Dir, "config.yaml", strings.ReplaceAll(string(wrong), `/two"`, `/one"`))
+	p.Start()
+	refuse := func(method, path, body string) {
+		t.Helper()
+		require.Contains(t, harness.Request(t, p, method, path, body, http.StatusServiceUnavailable), "in doubt")
+	}
+	refuseAll := func() {
+		refuse(http.MethodDelete, "/loki/api/v1/delete?request_id="+id, "")
+		refuse(http.MethodDelete, "/logstore/api/v1/saved_queries?name=a", "")
+		refuse(http.MethodDelete, "/loki/api/v1/rules/ns/a", "")
+		refuse(http.MethodDelete, "/loki/api/v1/rules/ns", "")
+		refuse(http.MethodPatch, "/loki/api/v1/rules/ns", `{"group":"a","old":{"alert":"a","expr":"vector(1)"}}`)
+	}
+	refuseAll()
+	s.create(p, "a") // Both stores now have these names.
+	refuseAll()
+	mistaken := s.found(p, "/loki/api/v1/delete", `"request_id":"(\w+)"`)[0]
+	harness.Request(t, p, http.MethodDelete, "/loki/api/v1/delete?request_id="+mistaken, "", http.StatusNoContent)
+
+	s.run(p, right)
+	s.requireState(p, "a")
+	s.remove(p, "a")
+}
+
 // The members get the new period one by one, and the second of them an empty disk, too.
 func TestStateDuringRollingRestart(t *testing.T) {
 	t.Parallel()

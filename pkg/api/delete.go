@@ -18,6 +18,7 @@ import (
 	"logstore/internal/truncate"
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
+	"logstore/pkg/objstore/home"
 )
 
 // requestIDHeader has the ID of a new request, since the answer has no body.
@@ -44,6 +45,8 @@ func deleteError(r *http.Request, err error) error {
 		return &statusError{status: http.StatusForbidden, text: err.Error()}
 	case errors.Is(err, deletes.ErrNotFound):
 		return &statusError{status: http.StatusNotFound, text: err.Error()}
+	case errors.Is(err, home.ErrNotShared):
+		return err
 	case errors.Is(err, deletes.ErrInvalid), errors.Is(err, deletes.ErrStarted):
 		return badRequest("%s", err)
 	}

@@ -121,6 +121,8 @@ func statusOf(r *http.Request, err error) (int, string) {
 		return http.StatusBadRequest, err.Error()
 	case errors.Is(err, querier.ErrVolumeDisabled):
 		return http.StatusNotFound, err.Error()
+	case errors.Is(err, home.ErrNotShared):
+		return http.StatusConflict, err.Error()
 	case errors.Is(err, querier.ErrQueued), errors.Is(err, schedule.ErrOutstanding):
 		return http.StatusTooManyRequests, err.Error()
 	case errors.Is(err, querier.ErrStopped):

@@ -27,6 +27,8 @@ type stateView struct {
 	Compare  bool           `json:"compare,omitempty"`
 	Reread   bool           `json:"reread,omitempty"`
 	Contents *stateContents `json:"contents,omitempty"`
+	// Item asks for Contents.HasItem. Release 0.10.0 ignores it.
+	Item string `json:"item,omitempty"`
 }
 
 // startState finds the state, and carries it over if this process runs alone.
@@ -38,6 +40,7 @@ func (a *App) startState(ctx context.Context) {
 	if a.set.Clustered {
 		c.Joined = a.hasJoined
 		c.Ask = a.askStateHome
+		c.Holders = a.unshared.holders
 	}
 	home.Start(ctx, c, a.state.Homes()...)
 }
@@ -101,7 +104,7 @@ func (a *App) answerStateHome(ctx context.Context, peer stateView) (stateView, e
 		}
 		own := stateView{View: h.Answer(peer.View)}
 		if peer.Compare {
-			return a.unshared.describe(ctx, h, own, peer.Reread)
+			return a.unshared.describe(ctx, h, own, peer)
 		}
 		if peer.News && h == a.state.Deletes {
 			a.requests.Poll() // The peer may have added the requests of its directory.

@@ -24,6 +24,8 @@ type stateContents struct {
 	// Exposed is set if the member has found state in its directory that some peer cannot read.
 	Exposed  bool        `json:"exposed,omitempty"`
 	Requests deletes.IDs `json:"requests,omitempty"`
+	// HasItem is set if the member has the item of the question, and does not share the directory of the asking member.
+	HasItem bool `json:"has_item,omitempty"`
 }
 
 // unsharedState finds state that all members need, but that lies in a directory which they do not share. Members that
@@ -101,15 +103,38 @@ func (u *unsharedState) ask(
 	return callStateHome.Ask(ctx, u.app.members, who, stateView{View: h.View(), Compare: true, Reread: reread})
 }
 
+// usersOf selects the members that need a kind of state.
+func (u *unsharedState) usersOf(h *home.Home) cluster.Selector {
+	if h == u.app.state.Deletes || h == u.app.state.SavedQueries {
+		return cluster.Reachable
+	}
+	return cluster.Backends
+}
+
+// holders implements home.Cluster.Holders.
+func (u *unsharedState) holders(ctx context.Context, h *home.Home, key string) (members []string) {
+	question := stateView{View: h.View(), Compare: true, Item: key}
+	for _, peer := range callStateHome.Ask(ctx, u.app.members, u.usersOf(h), question) {
+		if contents := peer.Value.Contents; contents != nil && contents.HasItem {
+			members = append(members, peer.Member.ID)
+		}
+	}
+	slices.Sort(members)
+	return members
+}
+
 // describe completes this member's view for a peer that compares.
-func (u *unsharedState) describe(ctx context.Context, h *home.Home, own stateView, reread bool) (stateView, error) {
+func (u *unsharedState) describe(ctx context.Context, h *home.Home, own, peer stateView) (stateView, error) {
 	id, inDirectory, err := h.Directory(ctx)
 	if err != nil {
 		return own, err
 	}
 	own.ID, own.Contents = id, &stateContents{InDirectory: inDirectory}
+	if isShared := id != "" && id == peer.ID; peer.Item != "" && !isShared {
+		own.Contents.HasItem, err = h.Has(ctx, peer.Item)
+	}
 	if h == u.app.state.Deletes {
-		if reread {
+		if peer.Reread {
 			err = u.app.requests.Refresh(ctx)
 		}
 		own.Contents.Requests = u.app.requests.InForce()
@@ -155,10 +180,7 @@ func (u *unsharedState) compareDirectories(ctx context.Context) {
 // peersWithOtherDirectory returns the peers that need a kind of state and do not share this member's directory of it,
 // and whether one of them has such state.
 func (u *unsharedState) peersWithOtherDirectory(ctx context.Context, h *home.Home) (peers []string, exposed bool) {
-	a, who := u.app, cluster.Reachable
-	if h != a.state.Deletes && h != a.state.SavedQueries {
-		who = cluster.Backends
-	}
+	a, who := u.app, u.usersOf(h)
 	own, inDirectory, err := h.Directory(ctx)
 	isNeeded := who != cluster.Backends || a.runsJobs()
 	if err != nil || !inDirectory || !isNeeded {

@@ -192,7 +192,7 @@ func (s *Store) Cancel(ctx context.Context, tenant, id string, force bool) error
 	}
 	defer func() { release() }()
 	found, ok := s.request(tenant, id)
-	if !ok || force {
+	if !ok || force || s.mayLackEvent(ctx, tenant, id) {
 		// Another member may have created or processed it. Within the cancel period no member processes it.
 		if err := s.refresh(ctx); err != nil {
 			return err
@@ -200,7 +200,9 @@ func (s *Store) Cancel(ctx context.Context, tenant, id string, force bool) error
 		found, ok = s.request(tenant, id)
 	}
 	if !ok {
-		return ErrNotFound
+		release() // Polls need not wait for the peers and the other stores.
+		release = func() {}
+		return s.explainAbsence(ctx, tenant, id)
 	}
 	now := s.now()
 	tooLate := monotime.Passed(time.UnixMilli(found.Created), s.cfg.CancelPeriod+1, now)

@@ -1,16 +1,19 @@
 package deletes
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/home"
 )
 
 // If the requests are kept in a directory, each member may have its own. A member learns of the requests in the other
 // directories from broadcasts and from Compare. It stores none of them, because it could miss their cancellation. It
-// only warns in the answers of their tenants.
+// only warns in the answers of their tenants, and refuses to cancel them.
 
 // IDs are the sorted IDs of requests, by tenant.
 type IDs map[string][]string
@@ -96,6 +99,35 @@ func (s *Store) forgetFoundLocked() {
 			s.remote.remove(tenant, id)
 		}
 	})
+}
+
+// mayLackEvent reports whether a request may be known only from a broadcast. Its cancellation would then be stored
+// beside no request. The caller holds Store.refreshing.
+func (s *Store) mayLackEvent(ctx context.Context, tenant, id string) bool {
+	add := event{Tenant: tenant, ID: id}
+	if s.events[add.key()] == nil {
+		return false
+	}
+	_, err := s.bucket.Stat(ctx, add.key())
+	return err != nil
+}
+
+// explainAbsence returns the error for the cancellation of a request that the place lacks. That is ErrNotFound only
+// if nothing says that the request is elsewhere.
+func (s *Store) explainAbsence(ctx context.Context, tenant, id string) error {
+	err := home.CheckGone(ctx, s.bucket, tenant+":"+id)
+	s.mu.RLock()
+	if request := s.remote[tenant][id]; err == nil && request != nil {
+		err = home.NotShared(cmp.Or(request.holder, "the member that created it")) // That member may be down.
+	}
+	s.mu.RUnlock()
+	if err == nil {
+		err = home.CheckSettled(ctx, s.bucket)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot cancel the delete request: %w", err)
+	}
+	return ErrNotFound
 }
 
 // LacksRequests reports whether another member has a request that this store cannot read.

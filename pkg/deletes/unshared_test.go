@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/objstore/home"
 	"logstore/pkg/objstore/objstoretest"
 )
 
@@ -98,4 +99,27 @@ func TestSharedDirectoryCausesNoWarning(t *testing.T) {
 	require.NoError(t, other.OnBroadcast(t.Context(), messages[0]))
 	require.NoError(t, other.Refresh(t.Context()))
 	require.False(t, other.Filters("acme").Unread, "a broadcast came after its request was gone")
+}
+
+func TestCancellationNeedsThePlaceOfTheRequest(t *testing.T) {
+	for _, shared := range []bool{false, true} {
+		for _, merges := range []int{0, 2} { // The second merge removes the event.
+			holder, other := twoWithDirectories(t, shared)
+			holder.broadcast = func(message []byte) { require.NoError(t, other.OnBroadcast(t.Context(), message)) }
+			id := holder.add(t, `{app="x"}`, -2*time.Hour, -time.Hour)
+			for range merges {
+				require.NoError(t, holder.MergeEvents(t.Context(), nil, noFence))
+			}
+			err := other.Cancel(t.Context(), "acme", id, false)
+			if !shared {
+				require.ErrorIs(t, err, home.ErrNotShared)
+				require.ErrorIs(t, other.Cancel(t.Context(), "acme", id, true), home.ErrNotShared)
+				err = holder.Cancel(t.Context(), "acme", id, false)
+			}
+			require.NoError(t, err)
+			require.NoError(t, holder.Refresh(t.Context()))
+			require.Empty(t, holder.Requests("acme"))
+			require.ErrorIs(t, other.Cancel(t.Context(), "acme", id, false), ErrNotFound)
+		}
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/objstore/home"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -173,18 +172,8 @@ func (r *Ruler) DeleteGroup(ctx context.Context, tenant, namespace, group string
 	if !r.Writable() {
 		return readOnly("DeleteRuleGroup unsupported in rule local store")
 	}
-	n, err := r.delete(ctx, tenant, namespace, func(e storedGroup) bool { return e.group.Name == group })
-	if n > 0 || err != nil {
-		return err
-	}
-
-	// While the home of the rules is in doubt, an absent group may be in another store. Only a write says so.
-	r.storeMu.Lock()
-	defer r.storeMu.Unlock()
-	if err := r.deps.Store.objects.delete(ctx, tenant, namespace, group); errors.Is(err, home.ErrUnsettled) {
-		return fmt.Errorf("cannot remove the rule group: %w", err)
-	}
-	return nil
+	_, err := r.delete(ctx, tenant, namespace, group)
+	return err
 }
 
 // DeleteNamespace removes all groups of a namespace.
@@ -192,22 +181,25 @@ func (r *Ruler) DeleteNamespace(ctx context.Context, tenant, namespace string) e
 	if !r.Writable() {
 		return readOnly("DeleteNamespace unsupported in rule local store")
 	}
-	n, err := r.delete(ctx, tenant, namespace, func(storedGroup) bool { return true })
+	n, err := r.delete(ctx, tenant, namespace, allGroups)
 	if n == 0 && err == nil {
 		return ErrNamespaceNotFound
 	}
 	return err
 }
 
-// delete removes groups of a namespace and returns how many. If the store cannot be read, that is an error only if no
-// groups are cached.
-func (r *Ruler) delete(ctx context.Context, tenant, namespace string, which func(storedGroup) bool) (int, error) {
+// allGroups stands for all groups of a namespace. No group has this name.
+const allGroups = ""
+
+// delete removes a group or allGroups, and returns how many. If the store cannot be listed, it removes the cached
+// groups, and fails if others may be left.
+func (r *Ruler) delete(ctx context.Context, tenant, namespace, group string) (int, error) {
 	r.storeMu.Lock()
 	defer r.storeMu.Unlock()
 	got := r.deps.Store.load(ctx, tenant, true)
 	n := 0
 	for _, e := range got.groups[tenant][namespace] {
-		if !which(e) {
+		if group != allGroups && e.group.Name != group {
 			continue
 		}
 		if e.file != "" {
@@ -222,6 +214,9 @@ func (r *Ruler) delete(ctx context.Context, tenant, namespace string, which func
 		r.written()
 	} else if len(got.errs) > 0 && got.count == 0 {
 		return 0, got.errs[0]
+	}
+	if n == 0 || group == allGroups {
+		return n, got.unread()
 	}
 	return n, nil
 }

@@ -1,12 +1,14 @@
 package ruler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"logstore/pkg/objstore/home"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -81,18 +83,38 @@ func (m *Cluster) deleteLocked(ctx context.Context, tenant, namespace, group str
 			}
 		}
 	}
-	return m.removeLocked(ctx, tenant, func() error { return m.Ruler.DeleteGroup(ctx, tenant, namespace, group) })
+	return m.removeLocked(ctx, tenant, groupKey(tenant, namespace, group), func() error {
+		return m.Ruler.DeleteGroup(ctx, tenant, namespace, group)
+	})
 }
 
 // DeleteNamespace is Ruler.DeleteNamespace, unless the members that evaluate rules would not see the change.
 func (m *Cluster) DeleteNamespace(ctx context.Context, tenant, namespace string) error {
 	m.changing.Lock()
 	defer m.changing.Unlock()
-	return m.removeLocked(ctx, tenant, func() error { return m.Ruler.DeleteNamespace(ctx, tenant, namespace) })
+	return m.removeLocked(ctx, tenant, groupKey(tenant, namespace, allGroups), func() error {
+		return m.Ruler.DeleteNamespace(ctx, tenant, namespace)
+	})
 }
 
-// removeLocked removes groups. They need not be restored after a refusal: the other members still have them.
-func (m *Cluster) removeLocked(ctx context.Context, tenant string, remove func() error) error {
+// removeLocked removes the groups at or below a key, and fails if they may be left in another store.
+func (m *Cluster) removeLocked(ctx context.Context, tenant, key string, remove func() error) error {
+	if !m.Writable() {
+		return remove() // It refuses in Loki's words.
+	}
+	bucket := m.deps.Ruler.Store.objects.bucket
+	if err := home.CheckSettled(ctx, bucket); err != nil {
+		return fmt.Errorf("cannot remove the rule group: %w", err)
+	}
+	err := m.removeConfirmed(ctx, tenant, remove)
+	if err != nil && !errors.Is(err, ErrNamespaceNotFound) {
+		return err
+	}
+	return cmp.Or(home.CheckGone(ctx, bucket, key), err)
+}
+
+// removeConfirmed removes groups. They need not be restored after a refusal: the other members still have them.
+func (m *Cluster) removeConfirmed(ctx context.Context, tenant string, remove func() error) error {
 	if !m.needsConfirmation() {
 		return remove()
 	}

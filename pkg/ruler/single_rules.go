@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/objstore/home"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -67,6 +68,11 @@ func (m *Cluster) ChangeRule(ctx context.Context, tenant, namespace string, chan
 	}
 	m.changing.Lock()
 	defer m.changing.Unlock()
+	if change.New == nil {
+		if err := home.CheckSettled(ctx, m.deps.Ruler.Store.objects.bucket); err != nil {
+			return fmt.Errorf("cannot remove the rule: %w", err)
+		}
+	}
 	got := m.load(ctx, tenant)
 	if err := cmp.Or(got.unread(), change.check(got.sorted(tenant), namespace)); err != nil {
 		return err

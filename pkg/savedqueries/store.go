@@ -11,6 +11,7 @@ import (
 
 	"logstore/internal/iolock"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/home"
 )
 
 var (
@@ -124,11 +125,16 @@ func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
 func (s *Store) Delete(ctx context.Context, tenant, name string) error {
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	key := keyOf(tenant, name)
+	if err := home.CheckSettled(ctx, s.bucket); err != nil {
+		return fmt.Errorf("cannot delete the saved query: %w", err)
+	}
 	_, err := s.bucket.Stat(ctx, key)
 	absent := errors.Is(err, objstore.ErrNotFound)
-	if err == nil || absent {
-		// While the home of the queries is in doubt, an absent one may be in another store. Only a write says so.
+	if err == nil {
 		err = s.bucket.Delete(ctx, key)
+	}
+	if err == nil || absent {
+		err = home.CheckGone(ctx, s.bucket, key)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot delete the saved query: %w", err)

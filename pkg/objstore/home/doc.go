@@ -26,5 +26,7 @@
 //
 // If the old store is a directory, each member may have had its own. The others then add their items (directories.go).
 //
+// Before a client is told that an item is deleted or absent, its owner asks whether that will hold (removal.go).
+//
 // Lock order: acting, deciding. Both serialize I/O.
 package home

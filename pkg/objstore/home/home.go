@@ -205,12 +205,19 @@ func (h *Home) current(ctx context.Context) (at *position, err error) {
 // write makes a change in the home, and repeats it if the state has moved meanwhile. During a move it waits for a few
 // seconds.
 func (h *Home) write(ctx context.Context, change func(objstore.Bucket) error) error {
+	return h.writeUnless(ctx, func(at *position) bool { return at.readOnly }, change)
+}
+
+// writeUnless is write for a caller that chooses which positions in doubt refuse the change.
+func (h *Home) writeUnless(
+	ctx context.Context, refuses func(*position) bool, change func(objstore.Bucket) error,
+) error {
 	at, err := h.current(ctx)
 	for deadline := time.Now().Add(objstore.UnavailableTimeout); err == nil; at, err = h.relocate(ctx, at) {
 		switch {
-		case at.readOnly && (at.checkedWithin(retryAfter) || time.Now().After(deadline)):
+		case refuses(at) && (at.checkedWithin(retryAfter) || time.Now().After(deadline)):
 			return fmt.Errorf("%w: %w", ErrUnsettled, at.doubt)
-		case at.readOnly:
+		case refuses(at):
 			deadline = time.Time{} // One more survey decides.
 		case at.moving && time.Now().After(deadline):
 			return fmt.Errorf("%w: the state %q is moving to %s", ErrUnsettled, h.cfg.Name, at.To)

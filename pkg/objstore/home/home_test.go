@@ -191,6 +191,7 @@ func TestDoubtChangesNothingUntilItIsSettled(t *testing.T) {
 			time.Sleep(time.Hour)
 			m.requireDoubt(c.reason)
 			m.requireDoubt(SettleCommand)
+			require.ErrorIs(t, CheckSettled(t.Context(), m.Home), ErrUnsettled)
 			_, err := m.open(next, old).Settle(t.Context(), Choice{From: []string{c.from}}, false)
 			require.NoError(t, err)
 			require.Equal(t, before, contents(t, old, next))
@@ -201,6 +202,7 @@ func TestDoubtChangesNothingUntilItIsSettled(t *testing.T) {
 			}
 
 			m.settle(c.from, next, old)
+			require.NoError(t, CheckSettled(t.Context(), m.Home))
 			m.restart(next, old)
 			m.requireSettled(c.want...)
 			m.put("new")
