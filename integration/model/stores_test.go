@@ -85,7 +85,7 @@ func (c *Config) addStoreKeys(keys map[string]any, bucketDir string) {
 	var periods []any
 	for _, p := range c.periods() {
 		periods = append(periods, map[string]any{
-			"from":         p.From.Format(time.DateOnly),
+			"from":         p.From.UTC().Format(time.DateOnly),
 			"store":        p.Index,
 			"schema":       p.schema(),
 			"object_store": p.Store,
