@@ -54,9 +54,9 @@ func (a *App) newQuerier() error {
 	if a.cacheVersions(written) != nil {
 		surveys = written
 	}
-	var skipIndexed logql.Queryable
-	if a.set.Store.SkipIndexes.Enabled && !a.set.Sources.MemoryOnly {
-		skipIndexed = a.store
+	var stored logql.Queryable
+	if !a.set.Sources.MemoryOnly {
+		stored = a.store
 	}
 	logger := a.logger.With("component", "querier")
 	var err error
@@ -69,7 +69,7 @@ func (a *App) newQuerier() error {
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,
 			Series: a.caches.series, Labels: a.caches.labels, Index: a.caches.index,
 		},
-		Peers: peers, Others: a.listRemoteQueries, Memory: a.memory, Pool: pool, SkipIndexed: skipIndexed,
+		Peers: peers, Others: a.listRemoteQueries, Memory: a.memory, Pool: pool, Stored: stored,
 	})
 	if err == nil {
 		a.tails = tail.New(a.set.Tail, tail.Deps{

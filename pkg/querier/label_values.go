@@ -39,7 +39,7 @@ func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r Labe
 	case err != nil, searched.Interval.Empty(), !canFilterBy(name):
 		return ofLabel, err
 	case len(ofLabel) == 0:
-		return q.metadataValues(ctx, ids, name, searched)
+		return q.valuesWithoutLabel(ctx, ids, name, searched)
 	case !q.cfg.OnBoltDB.Overlaps(r.Interval):
 		return ofLabel, nil
 	}
@@ -48,7 +48,7 @@ func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r Labe
 	var ofMetadata []string
 	isLabel, err := q.isLabelWithin(ctx, ids, name, r)
 	if err == nil && !isLabel {
-		searched.Interval, err = q.afterChunksOfLoki(ctx, ids, searched)
+		searched.Interval, err = q.timeWithSkipIndexes(ctx, ids, searched)
 	}
 	if err == nil && !isLabel && !searched.Interval.Empty() {
 		ofMetadata, err = q.metadataValues(ctx, ids, name, searched)
@@ -62,6 +62,27 @@ func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r Labe
 		return ofMetadata, nil
 	}
 	return ofLabel, completeness.Refusal(ctx)
+}
+
+// valuesWithoutLabel is metadataValues for a name of which the index has no values in the interval. With tsdb that name
+// may still be a label at other hours of these days.
+func (q *Querier) valuesWithoutLabel(ctx context.Context, ids []string, name string, r LabelRequest) ([]string, error) {
+	if q.cfg.OnBoltDB.Contains(r.Interval.Start) && q.cfg.OnBoltDB.Contains(r.Interval.End-1) {
+		return q.metadataValues(ctx, ids, name, r) // The index has answered for whole days.
+	}
+	anyValue := func(ctx context.Context, src logql.Queryable, sel logql.Selection) ([]string, error) {
+		sel.Interval = sel.Days()
+		values, err := src.LabelValues(ctx, name, sel)
+		return values[:min(1, len(values))], err
+	}
+	ofDays, err := q.labelList(ctx, r, "any value of the days "+name, anyValue)
+	if err == nil && len(ofDays) > 0 {
+		r.Interval, err = q.timeWithSkipIndexes(ctx, ids, r)
+	}
+	if err != nil || r.Interval.Empty() {
+		return nil, err
+	}
+	return q.metadataValues(ctx, ids, name, r)
 }
 
 // valuesAsIndexed is LabelValues, in which unflushed streams count as they will count in the index.
@@ -91,22 +112,22 @@ func (q *Querier) timeWithMetadata(ids []string, name string, within model.Inter
 	return within
 }
 
-// afterChunksOfLoki returns the part of a request's interval after the last chunk before v13 that has no skip index.
-// Loki wrote such chunks, without metadata, and a search would fetch them all. But one of our own may have lost its
-// skip index, which only a fetch could tell. So a shortened interval comes with a warning.
-func (q *Querier) afterChunksOfLoki(ctx context.Context, ids []string, r LabelRequest) (model.Interval, error) {
+// timeWithSkipIndexes returns the part of a request's interval after the last stored chunk that has no skip index, such
+// as a chunk of Loki. A search would fetch all these chunks, and a name that is a label on the same day is seldom in
+// their metadata. But only a fetch could tell, so a shortened interval comes with a warning.
+func (q *Querier) timeWithSkipIndexes(ctx context.Context, ids []string, r LabelRequest) (model.Interval, error) {
 	rest := r.Interval
-	if q.deps.SkipIndexed == nil || !q.cfg.BeforeV13.Overlaps(rest) {
+	if q.deps.Stored == nil {
 		return rest, nil
 	}
 	oldest := oldestVisible(q.strictest(ids), q.now())
-	visible := lookback{source: labelpolicy.Restrict(q.deps.SkipIndexed), oldest: oldest}
+	visible := lookback{source: labelpolicy.Restrict(q.deps.Stored), oldest: oldest}
 	shorten := func(ctx context.Context, sel logql.Selection) error {
 		streams, err := visible.Select(ctx, sel)
 		for _, stream := range streams {
 			for _, c := range slices.Backward(stream.Chunks) {
 				first, last := c.Bounds()
-				if rest.Overlaps(first, last) && q.cfg.BeforeV13.Contains(first) && lacksSkipIndex(ctx, c) {
+				if rest.Overlaps(first, last) && lacksSkipIndex(ctx, c) {
 					rest.Start = min(last+1, rest.End)
 				}
 			}
@@ -117,8 +138,8 @@ func (q *Querier) afterChunksOfLoki(ctx context.Context, ids []string, r LabelRe
 		return fanout.EachTenant(ctx, ids, logql.Selection{Matchers: r.Matchers, Interval: r.Interval}, shorten)
 	})
 	if rest != r.Interval {
-		Warn(ctx, fmt.Sprintf("structured metadata before %s was not searched for values: chunks of a schema "+
-			"before v13 have no skip indexes yet", time.Unix(0, rest.Start).UTC().Format(time.RFC3339)))
+		Warn(ctx, fmt.Sprintf("structured metadata before %s was not searched for values: the name is a label on "+
+			"these days, and chunks have no skip indexes", time.Unix(0, rest.Start).UTC().Format(time.RFC3339)))
 	}
 	return rest, err
 }

@@ -158,36 +158,56 @@ func TestNoSearchWhereNoMetadataCanExist(t *testing.T) {
 	}
 }
 
-// labelOfTheDay is an index that lists a value of a stream outside of the interval.
+// labelOfTheDay is an index with a value of a stream at noon.
 type labelOfTheDay struct{ logql.Queryable }
 
-func (labelOfTheDay) LabelValues(context.Context, string, logql.Selection) ([]string, error) {
-	return []string{"morning"}, nil
+func (labelOfTheDay) LabelValues(_ context.Context, name string, sel logql.Selection) ([]string, error) {
+	if name == "pod" && (sel.WholeDays || sel.Interval.Contains(12*3600*second)) {
+		return []string{"noon"}, nil
+	}
+	return nil, nil
 }
 
 // TestValuesOfALabelFetchNoChunksOfLoki has a chunk without a skip index, and a later one with metadata.
 func TestValuesOfALabelFetchNoChunksOfLoki(t *testing.T) {
-	layout := enginetest.Options{ChunkEntries: 1, Described: halfDescribed.Described, Bare: 2}
-	src := &selectionCounter{Queryable: enginetest.New(layout)}
-	src.addWithMetadata("a", 50*second)
-	src.addWithMetadata("a", 150*second, "pod", "p")
-	f := newFront(t, nil)
-	f.use(t, func(_ *limits.Limits, c *querier.Config, d *querier.Deps) {
-		c.BeforeV13 = model.Intervals{{End: 1000 * second}}
-		c.OnBoltDB, d.SkipIndexed, d.Caches = c.BeforeV13, src, querier.Caches{}
-	}, labelOfTheDay{src})
+	always := model.Intervals{{End: 1000 * second}}
+	for name, test := range map[string]struct {
+		beforeV13 model.Intervals
+		onBoltDB  model.Intervals
+		ofLabel   []string
+	}{
+		"boltdb-shipper v11": {always, always, []string{"noon"}},
+		"boltdb-shipper v13": {nil, always, []string{"noon"}},
+		"tsdb v12":           {always, nil, nil},
+		"tsdb v13":           {nil, nil, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			layout := enginetest.Options{ChunkEntries: 1, Described: halfDescribed.Described, Bare: 2}
+			src := &selectionCounter{Queryable: enginetest.New(layout)}
+			src.addWithMetadata("a", 50*second, "user", "u")
+			src.addWithMetadata("a", 150*second, "pod", "p")
+			f := newFront(t, nil)
+			f.use(t, func(_ *limits.Limits, c *querier.Config, d *querier.Deps) {
+				c.BeforeV13, c.OnBoltDB, d.Stored, d.Caches = test.beforeV13, test.onBoltDB, src, querier.Caches{}
+			}, labelOfTheDay{src})
 
-	values, warnings := valuesOf(t, f.q, "pod", `{app="a"}`, 0, 100*second)
-	require.Zero(t, src.Opened.Load())
-	require.Equal(t, []string{"morning"}, values)
-	require.Len(t, warnings, 1)
-	require.Contains(t, warnings[0], "before 1970-01-01T00:00:50Z was not searched")
+			values, warnings := valuesOf(t, f.q, "pod", `{app="a"}`, 0, 100*second)
+			require.Zero(t, src.Opened.Load())
+			require.Equal(t, test.ofLabel, values)
+			require.Len(t, warnings, 1)
+			require.Contains(t, warnings[0], "before 1970-01-01T00:00:50Z was not searched")
 
-	values, warnings = valuesOf(t, f.q, "pod", `{app="a"}`, 0, 200*second)
-	require.Equal(t, []string{"p"}, values)
-	require.Len(t, warnings, 1)
+			values, warnings = valuesOf(t, f.q, "pod", `{app="a"}`, 0, 200*second)
+			require.Equal(t, []string{"p"}, values)
+			require.Len(t, warnings, 1)
 
-	values, warnings = valuesOf(t, f.q, "pod", `{app="a"}`, 100*second, 200*second)
-	require.Equal(t, []string{"p"}, values)
-	require.Empty(t, warnings)
+			values, warnings = valuesOf(t, f.q, "pod", `{app="a"}`, 100*second, 200*second)
+			require.Equal(t, []string{"p"}, values)
+			require.Empty(t, warnings)
+
+			values, warnings = valuesOf(t, f.q, "user", `{app="a"}`, 0, 200*second)
+			require.Equal(t, []string{"u"}, values, "a name that is no label is searched in all chunks")
+			require.Empty(t, warnings)
+		})
+	}
 }

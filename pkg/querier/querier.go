@@ -88,8 +88,8 @@ func (c Config) Validate() error {
 type Deps struct {
 	// Sources are queried in this order: those that hold the newest entries first.
 	Sources []logql.Queryable
-	// SkipIndexed has the stored chunks whose skip indexes this process can read. It is nil if these are disabled.
-	SkipIndexed logql.Queryable
+	// Stored has the chunks in the bucket. It is nil if queries read only memory.
+	Stored logql.Queryable
 	// Changes returns the write counters for an interval of each member that a query reads; nil means that no results
 	// are cached. It fails if one of them does not answer.
 	Changes func(ctx context.Context, tenant string, span model.Interval) ([]dataversion.State, error)
