@@ -3,6 +3,7 @@ package querier
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
@@ -108,6 +109,10 @@ type joinedParts struct {
 	warnings []string
 	// disjoint is set if the parts have shown that they share no series.
 	disjoint bool
+	// names is nil unless all parts have reported their names.
+	names engine.SeriesNames
+	// bytesRead is what the parts have counted against the limit of bytes.
+	bytesRead int64
 }
 
 // joinParts runs a subexpression in the parts of a division, and joins their results.
@@ -126,15 +131,25 @@ func (r *request) joinParts(
 		joinedAggregations.Taken(1)
 	}
 	warnings, own := make([][]string, len(parts)), make([]bool, len(parts))
+	names := make([]engine.SeriesNames, len(parts))
+	var bytesRead atomic.Int64
 	err := r.execParts(ctx, p, lim, cut, func(k int, res engine.Result) error {
 		parts[k], warnings[k], own[k] = seriesOf(res.Value), res.Warnings, res.Stats.HasOnlyOwnSeries()
+		names[k] = res.Names
+		bytesRead.Add(res.Stats.BytesProcessed)
 		return r.engine.Hold(matrixBytes(parts[k]))
 	})
 	if err != nil {
 		return joinedParts{}, err
 	}
-	disjoint := len(parts) == 1 || !slices.Contains(own, false)
-	return joinedParts{series: l.Join(parts), warnings: slices.Concat(warnings...), disjoint: disjoint}, nil
+	allNames := engine.JoinNames(names)
+	return joinedParts{
+		series:    l.Join(parts),
+		warnings:  slices.Concat(warnings...),
+		disjoint:  len(parts) == 1 || !allNames.MayHaveMixed() || !slices.Contains(own, false),
+		names:     allNames,
+		bytesRead: bytesRead.Load(),
+	}, nil
 }
 
 // seriesOf returns the series of a metric result.

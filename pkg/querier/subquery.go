@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -245,7 +246,7 @@ const (
 func appendAnswer(b []byte, a *answer) []byte {
 	b = append(b, answerVersion)
 	b = appendFlag(b, a.incomplete)
-	b = appendStats(b, &a.result.Stats)
+	b = appendStats(b, &a.result.Stats, a.result.Names)
 	b = binary.AppendUvarint(b, uint64(len(a.result.Warnings)))
 	for _, w := range a.result.Warnings {
 		b = decbuf.AppendString(b, w)
@@ -292,7 +293,7 @@ func decodeAnswer(b []byte) (*answer, error) {
 	}
 	a := &answer{incomplete: b[1] != 0}
 	d := decoderOf(b[2:])
-	d.stats(&a.result.Stats)
+	a.result.Names = namesOf(d.stats(&a.result.Stats))
 	for range d.Count(1) {
 		a.result.Warnings = append(a.result.Warnings, d.Text())
 	}
@@ -328,11 +329,12 @@ func decodeAnswer(b []byte) (*answer, error) {
 }
 
 // appendStats writes the statistics as one list of numbers, of which members of earlier versions read the first ones. Behind
-// the fields come the parts of the query: how many, how many numbers each has, and these. What is new goes to the end.
-func appendStats(b []byte, s *engine.Stats) []byte {
+// the fields come the parts of the query: how many, how many numbers each has, and these. Then come the later fields,
+// and the names, for which earlier versions accept no other place. What is new goes to the end.
+func appendStats(b []byte, s *engine.Stats, names engine.SeriesNames) []byte {
 	fields, later := s.Fields(), s.LaterFields()
 	perPart := 1 + len(new(engine.PartStats).Fields())
-	b = binary.AppendUvarint(b, uint64(len(fields)+2+len(s.Parts)*perPart+len(later)))
+	b = binary.AppendUvarint(b, uint64(len(fields)+2+len(s.Parts)*perPart+len(later)+1+2*len(names)))
 	for _, n := range fields {
 		b = binary.AppendVarint(b, *n)
 	}
@@ -346,11 +348,33 @@ func appendStats(b []byte, s *engine.Stats) []byte {
 	for _, n := range later {
 		b = binary.AppendVarint(b, *n)
 	}
+	if names == nil {
+		return binary.AppendVarint(b, noNames)
+	}
+	b = binary.AppendVarint(b, int64(len(names)))
+	for _, hash := range slices.Sorted(maps.Keys(names)) {
+		b = binary.AppendVarint(binary.AppendVarint(b, int64(hash)), int64(names[hash]))
+	}
 	return b
 }
 
-// stats reads statistics. A member of a later version may send more numbers, and one of an earlier version fewer.
-func (d *decoder) stats(s *engine.Stats) {
+// noNames stands for the number of names in an answer that does not report them.
+const noNames = -1
+
+// namesOf reads the names from the numbers behind the statistics. It returns nil if the member has not reported them.
+func namesOf(numbers []int64) engine.SeriesNames {
+	if len(numbers) == 0 || numbers[0] <= noNames || numbers[0] > int64(len(numbers)-1)/2 {
+		return nil
+	}
+	names := engine.SeriesNames{}
+	for pair := range slices.Chunk(numbers[1:1+2*numbers[0]], 2) {
+		names[uint32(pair[0])] |= engine.NameSources(pair[1])
+	}
+	return names
+}
+
+// stats reads statistics, and returns the numbers behind them. A member of an earlier version may send fewer numbers.
+func (d *decoder) stats(s *engine.Stats) (rest []int64) {
 	numbers := make([]int64, d.Count(1))
 	for i := range numbers {
 		numbers[i] = d.Varint()
@@ -360,12 +384,12 @@ func (d *decoder) stats(s *engine.Stats) {
 		*fields[i] = numbers[i]
 	}
 	if len(numbers) < len(fields)+2 {
-		return
+		return nil
 	}
 	parts, perPart := numbers[len(fields)], numbers[len(fields)+1]
 	numbers = numbers[len(fields)+2:]
 	if perPart < 1 || parts < 0 || parts > int64(len(numbers))/perPart {
-		return
+		return nil
 	}
 	for part := range slices.Chunk(numbers[:parts*perPart], int(perPart)) {
 		p := engine.PartStats{Part: uint64(part[0])}
@@ -378,6 +402,7 @@ func (d *decoder) stats(s *engine.Stats) {
 	for i := range min(len(later), len(numbers)) {
 		*later[i] = numbers[i]
 	}
+	return numbers[min(len(later), len(numbers)):]
 }
 
 // labelTable numbers label sets in the order in which they are first seen.

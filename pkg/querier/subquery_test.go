@@ -125,3 +125,15 @@ func FuzzAnswer(f *testing.F) {
 		}
 	})
 }
+
+// An answer without names must not pass for an answer whose list of names is empty.
+func TestNamesOfAnAnswer(t *testing.T) {
+	for _, names := range []engine.SeriesNames{nil, {}, {1: 1, 1 << 31: 3}} {
+		sent := &answer{result: engine.Result{Value: engine.Vector{}, Names: names}}
+		got, err := decodeAnswer(appendAnswer(nil, sent))
+		require.NoError(t, err)
+		require.Equal(t, names, got.result.Names)
+	}
+	require.Nil(t, namesOf(nil), "the numbers of release 0.10.0 end before the names")
+	require.Nil(t, namesOf([]int64{2, 7, 1}), "a list that is cut short")
+}

@@ -19,9 +19,11 @@ import (
 // execWholeSeries evaluates a subexpression such as max(count_over_time(...)), whose parts aggregate their own series.
 // That is wrong if a series has streams in two parts: pod may be a label of one, and structured metadata in another.
 //
-// This is rare, so it is checked after the parts have run. Without metadata their statistics rule it out. Otherwise
-// checkDivision asks all members, and so sees every line that a part has seen, even one that arrived during the query.
-// If that check fails, the parts run again with such streams together.
+// This is rare, so it is checked after the parts have run. Mostly the names that they report rule it out. Otherwise
+// checkDivision asks all members, and so sees every stream that a part has seen, even one that arrived during the
+// query. If that check fails, the parts run again with such streams together.
+//
+// The limit of bytes counts the lines once, as it does in a single process.
 func (r *request) execWholeSeries(
 	ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division,
 ) (engine.Matrix, []string, error) {
@@ -32,13 +34,16 @@ func (r *request) execWholeSeries(
 	sel := logql.Selection{Matchers: l.WholeSeries.Selection(), Interval: read}
 	for {
 		joined, err := r.joinParts(ctx, l, p, cut)
-		var better []logql.Share
-		if err == nil && !joined.disjoint {
-			better, err = r.checkDivision(ctx, sel, cut)
-		}
-		switch {
-		case better == nil:
+		if err != nil || joined.disjoint {
 			return joined.series, joined.warnings, err
+		}
+		r.engine.Budget.Refund(joined.bytesRead)
+		better, err := r.checkDivision(ctx, sel, cut, joined.names)
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case better == nil:
+			return joined.series, joined.warnings, r.engine.Budget.Read(joined.bytesRead, r.engine)
 		case cut.listed == nil:
 			cut = division{timePart: cut.timePart, shards: len(better), listed: better}
 		default: // New streams keep arriving. A single part needs no check.
@@ -48,7 +53,9 @@ func (r *request) execWholeSeries(
 }
 
 // checkDivision returns nil if each series of a selection lies in one part, and otherwise shares for which that holds.
-func (r *request) checkDivision(ctx context.Context, sel logql.Selection, cut division) ([]logql.Share, error) {
+func (r *request) checkDivision(
+	ctx context.Context, sel logql.Selection, cut division, reported engine.SeriesNames,
+) ([]logql.Share, error) {
 	var streams []labels.Labels
 	var names []string
 	listErr := r.lookUp(ctx, func(ctx context.Context) (err error) {
@@ -71,7 +78,10 @@ func (r *request) checkDivision(ctx context.Context, sel logql.Selection, cut di
 
 	var mixed []string
 	for _, name := range names {
-		found, err := r.mayBeMetadata(ctx, name, sel, cut)
+		found := reported.MayBeMixed(name)
+		if reported == nil { // A member of an earlier release has run a part.
+			found, err = r.mayBeMetadata(ctx, name, sel, cut)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -150,6 +160,7 @@ func (r *request) mayBeMetadata(ctx context.Context, name string, sel logql.Sele
 		if entriesOf(res.Value) > 0 {
 			found.Store(true)
 		}
+		r.engine.Budget.Refund(res.Stats.BytesProcessed)
 		Warn(ctx, res.Warnings...)
 		return nil
 	}

@@ -3,6 +3,7 @@ package querier_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -128,8 +129,57 @@ func TestPartsAggregateTheirSeries(t *testing.T) {
 
 	w.src.Add(labels.FromStrings("app", "a"), e)
 	w.compare(t, "t", p)
-	require.EqualValues(t, 4, calls.Load(), "and a search for pod in the metadata")
+	require.EqualValues(t, 2, calls.Load(), "and no search for pod in the metadata")
 	require.Less(t, received.Load(), int64(1000))
+}
+
+// TestPartsReportTheirNames has two streams for each pod: one with the label status, and one with metadata.
+func TestPartsReportTheirNames(t *testing.T) {
+	for name, c := range map[string]struct {
+		metadata string
+		// silent peers report no names, like those of release 0.10.0.
+		silent bool
+		// once is set if each peer runs one part. listings counts the lists of all streams.
+		once     bool
+		listings int64
+	}{
+		"other metadata":                {"trace_id", false, true, 0},
+		"the label as metadata":         {"status", false, false, 2},
+		"other metadata, silent":        {"trace_id", true, false, 1},
+		"the label as metadata, silent": {"status", true, false, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const pods, lineBytes = 20, 1000
+			var calls, listings atomic.Int64
+			w := newWorld(t, 2, func(l *limits.Limits, _ *querier.Config, d *querier.Deps) {
+				l.MaxQueryBytesRead = 2 * pods * lineBytes * 5 / 4
+				alwaysInShares(d)
+				d.Sources[0] = arrivals{d.Sources[0], func() { listings.Add(1) }}
+				call := d.Peers.Call
+				d.Peers.Call = func(ctx context.Context, member string, req []byte) ([]byte, error) {
+					calls.Add(1)
+					answer, err := call(ctx, member, req)
+					if err == nil && c.silent {
+						return querier.WithoutNames(answer)
+					}
+					return answer, err
+				}
+			})
+			for i := range pods {
+				e := model.Entry{Timestamp: w.now.Add(-time.Hour).UnixNano(), Line: strings.Repeat("x y ", lineBytes/4)}
+				w.src.Add(labels.FromStrings("pod", fmt.Sprint(i), "status", "200"), e)
+				e.Metadata = []model.Pair{{Name: c.metadata, Value: "200"}}
+				w.src.Add(labels.FromStrings("pod", fmt.Sprint(i)), e)
+			}
+			for _, outer := range []string{"count(%s)", "max(%s)", "sum(topk(3, %s))", "sum(sort(bottomk(3, %s)))"} {
+				p := w.lastHour(t, fmt.Sprintf(outer, `count_over_time({pod=~".+"} |~ "x.y" [2h])`), time.Minute)
+				p.Instant, p.Start = true, p.End
+				w.compare(t, "t", p)
+				require.Equal(t, c.once, calls.Swap(0) == 2, outer)
+				require.Equal(t, c.listings, listings.Swap(0), outer)
+			}
+		})
+	}
 }
 
 // arrivals is a source that calls a function after each listing of its streams.

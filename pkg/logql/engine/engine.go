@@ -100,7 +100,7 @@ func (e *Engine) Run(ctx context.Context, src logql.Queryable, req Request, lim 
 	if err != nil {
 		return Result{Stats: q.acct.stats(started)}, err
 	}
-	return Result{Value: value, Stats: q.acct.stats(started), Warnings: q.warnings}, nil
+	return Result{Value: value, Stats: q.acct.stats(started), Warnings: q.warnings, Names: q.acct.names}, nil
 }
 
 // newWindow returns a window for the fetches of the run.

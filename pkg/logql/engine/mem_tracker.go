@@ -25,6 +25,9 @@ func (b *Budget) Read(n int64, lim Limits) error {
 	return nil
 }
 
+// Refund takes back bytes that Read has counted, because the query reads the same lines again.
+func (b *Budget) Refund(n int64) { b.bytes.Add(-n) }
+
 // BytesRead is how much was read so far.
 func (b *Budget) BytesRead() int64 { return b.bytes.Load() }
 
@@ -52,8 +55,8 @@ type memTracker struct {
 	parts Stats
 	// returned entries and reaching chunks are counted by the query's own goroutine.
 	returned, reaching int64
-	// ownSeries is set by that goroutine, too (own_series.go).
-	ownSeries bool
+	// names is set by that goroutine, too.
+	names SeriesNames
 }
 
 // load decompresses the block of a step into the batch, and counts its bytes and its reason.
@@ -122,7 +125,7 @@ func (a *memTracker) stats(started time.Time) Stats {
 		PostFilterLines: a.passed.Load(), MetadataBytesProcessed: a.pairs.Load(),
 		BlocksSkipped: a.skipped.Load(), BlocksDescribed: a.described.Load() + a.counted.Load(), BlocksColumnar: a.columnar.Load(),
 		EntriesReturned: a.returned, Parts: a.parts.Parts, ExecTime: time.Since(started),
-		RunsOfOwnSeries: int64(boolToInt(a.ownSeries)),
+		RunsOfOwnSeries: int64(boolToInt(!a.names.mayHave(fromMetadata))),
 	}
 }
 

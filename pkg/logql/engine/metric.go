@@ -170,7 +170,7 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 	if e.steps.n > 0 {
 		plan.exact.reset(e.q.lim.Memory)
 		s := e.q.newScan(ctx, plan, newBuckets(e.steps, agg.Range, agg.Offset))
-		s.early, s.notesStreams = early, e.checksOwnSeries(plan)
+		s.early, s.reportsNames = early, e.reportsNames(plan)
 		end := e.q.acct.countPart(agg.Query)
 		set, err := s.run(ctx)
 		end()
@@ -180,7 +180,7 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 		if m, err = s.evaluate(set, e.req); err != nil {
 			return nil, err
 		}
-		e.q.acct.ownSeries = s.notesStreams && s.selected.hasAll(m)
+		e.q.acct.names = s.names
 	}
 	if plan.absent {
 		m = absence(m, agg.Query.Matchers)

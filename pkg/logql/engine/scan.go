@@ -25,9 +25,9 @@ type scan struct {
 	early *earlyEnd
 	// hashes is nil unless the scan must check that a label is unique to each line (unique_label.go).
 	hashes *hashSet
-	// notesStreams makes the scan keep the labels of its streams in selected.
-	notesStreams bool
-	selected     streamLabels
+	// reportsNames makes the scan set names.
+	reportsNames bool
+	names        SeriesNames
 }
 
 // newScan returns the scan of a range aggregation.
@@ -71,10 +71,11 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.notesStreams {
-		s.selected = labelsOfStreams(streams)
-	}
 	counted := newWorker(ctx, s)
+	if s.reportsNames {
+		s.names = namesOfStreams(streams)
+		counted.changed = s.names // This worker runs on the goroutine of the scan.
+	}
 	if streams, err = s.count(ctx, counted, streams); err != nil || len(streams) == 0 {
 		return &counted.series, err
 	}
@@ -109,6 +110,9 @@ func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) 
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
+	}
+	for _, w := range workers {
+		s.names.add(w.changed)
 	}
 	set := &workers[0].series
 	for _, w := range workers[1:] {

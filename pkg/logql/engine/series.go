@@ -18,6 +18,8 @@ type rangeSeries struct {
 	accumulator accumulator
 	// sum is the accumulator of an additive plan.
 	sum *windowAccumulator[float64]
+	// noted is the last stream that worker.noteNames has compared with the series.
+	noted *stream
 }
 
 // seriesBytes is about what a series takes besides its labels and cells.

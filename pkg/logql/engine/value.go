@@ -139,7 +139,7 @@ type Stats struct {
 	Chunks  FetchStats
 	// BucketRequests and BucketBytes count all that the query asked of the bucket: index, skip indexes and chunks.
 	BucketRequests, BucketBytes int64
-	// RunsOfOwnSeries counts the runs in which all series had the labels of their streams (own_series.go).
+	// RunsOfOwnSeries counts the runs in which all series had the labels of their streams (series_names.go).
 	RunsOfOwnSeries int64
 	// BytesCountedBefore is the part of a peer's BytesProcessed that earlier pages of an export have counted.
 	BytesCountedBefore int64
@@ -159,7 +159,7 @@ type FetchStats struct {
 }
 
 // Fields returns the numbers that add up over the parts of a query, in a stable order. The list is closed, because
-// members find the Parts behind it: new numbers go to LaterFields.
+// members find the Parts behind it.
 func (s *Stats) Fields() []*int64 {
 	return []*int64{
 		&s.Streams, &s.ChunksOpened, &s.BlocksDecompressed, &s.BlocksSkipped, &s.BlocksDescribed, &s.BytesProcessed, &s.LinesProcessed,
@@ -169,7 +169,8 @@ func (s *Stats) Fields() []*int64 {
 	}
 }
 
-// LaterFields returns the other numbers that add up, in a stable order: new ones are appended.
+// LaterFields returns the other numbers that add up, in a stable order. This list is closed, too, because members
+// find Result.Names behind it.
 func (s *Stats) LaterFields() []*int64 {
 	return []*int64{&s.BucketRequests, &s.BucketBytes, &s.RunsOfOwnSeries, &s.BytesCountedBefore}
 }
@@ -194,4 +195,6 @@ type Result struct {
 	Value    Value
 	Stats    Stats
 	Warnings []string
+	// Names is set only for a part of a subexpression with WholeSeries.
+	Names SeriesNames
 }

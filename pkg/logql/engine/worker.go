@@ -20,6 +20,8 @@ import (
 type worker struct {
 	*scan
 	series seriesSet
+	// changed has the names in which these series differ from their streams, if the scan reports its names.
+	changed SeriesNames
 	// slot is held while the worker computes.
 	slot *cpupool.Slot
 	// keyed is plan.keyed.
@@ -434,6 +436,7 @@ func (w *worker) sample(b *binding, pipe *pipeline.Stream, ts int64, line []byte
 	}
 	if res != b.last {
 		b.last, b.lastSeries = res, w.seriesOf(res.Labels)
+		w.noteNames(b.stream, b.lastSeries)
 	}
 	return v, b.lastSeries, true, nil
 }
