@@ -1,6 +1,9 @@
 package diskbudget
 
-import "sync/atomic"
+import (
+	"math"
+	"sync/atomic"
+)
 
 // Kind is the kind of a cache. A cache of an earlier kind gives way to a cache of a later kind.
 type Kind int
@@ -84,6 +87,15 @@ func (a *Account) Add(bytes int64) {
 
 // Return subtracts bytes that the cache has freed on the volume, or has not written after all.
 func (a *Account) Return(bytes int64) { a.Add(-bytes) }
+
+// MemoryBound returns the most bytes that the caches of the volume may hold because their files are in memory. It is
+// math.MaxInt64 on a disk.
+func (a *Account) MemoryBound() int64 {
+	if a == nil {
+		return math.MaxInt64
+	}
+	return a.volume.memoryBound()
+}
 
 // VolumeSize returns the size of the cache's volume, 0 if it is unknown.
 func (a *Account) VolumeSize() int64 {

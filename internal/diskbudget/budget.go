@@ -25,16 +25,22 @@ const (
 type Deps struct {
 	// Space returns the used bytes and the size of the file system of an existing directory. If it fails, caches have
 	// only their own bounds.
-	Space      func(dir string) (used, size int64, err error)
+	Space func(dir string) (used, size int64, err error)
+	// InMemory reports whether the files of an existing directory are in memory; nil: none are. Memory is the memory of
+	// the process in bytes.
+	InMemory   func(dir string) bool
+	Memory     int64
 	Registerer prometheus.Registerer
 	Logger     *slog.Logger
 }
 
 // Budget has the volumes of one member. It is safe for concurrent use.
 type Budget struct {
-	space   func(dir string) (used, size int64, err error)
-	logger  *slog.Logger
-	running atomic.Bool
+	space    func(dir string) (used, size int64, err error)
+	inMemory func(dir string) bool
+	memory   int64
+	logger   *slog.Logger
+	running  atomic.Bool
 
 	mu      sync.Mutex
 	volumes []*volume
@@ -43,7 +49,7 @@ type Budget struct {
 
 // New returns a budget without volumes. The other methods add the volumes of the directories that they are given.
 func New(deps Deps) *Budget {
-	b := &Budget{space: deps.Space, logger: deps.Logger}
+	b := &Budget{space: deps.Space, inMemory: deps.InMemory, memory: deps.Memory, logger: deps.Logger}
 	if b.logger == nil {
 		b.logger = slog.New(slog.DiscardHandler)
 	}
@@ -65,6 +71,7 @@ func (b *Budget) volumeOf(dir string) *volume {
 		}
 	}
 	v := &volume{budget: b, device: device, dir: dir, mount: mountPoint(dir, device), limit: DefaultLimit}
+	v.inMemory = b.inMemory != nil && b.inMemory(dir)
 	b.volumes = append(b.volumes, v)
 	return v
 }

@@ -14,6 +14,9 @@
 // refuses a push. A writer that got ENOSPC calls Evacuate, which empties the caches whatever the system reports about
 // the volume: a quota or a lack of inodes does not show there.
 //
+// Files on a tmpfs count against the memory limit of the process. So the caches of all such volumes together also stay
+// within a share of the memory.
+//
 // Sizes count the blocks that files occupy. All methods of a nil Budget and of a nil Account work, and set no bounds.
 //
 // # Locks

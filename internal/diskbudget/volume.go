@@ -40,6 +40,9 @@ const (
 	// floorShare is the share of a volume that caches may have within the headroom, and although retention by size
 	// holds the volume at its bound. Without it each query would download its index files again.
 	floorShare = 0.02
+	// memoryShare is the share of the memory for caches whose files are in memory. Unflushed lines, requests and the
+	// caches on the heap have about a quarter each, and the garbage collector needs the rest.
+	memoryShare = 0.125
 )
 
 // volume is one file system.
@@ -49,6 +52,8 @@ type volume struct {
 	// dir is a directory on the volume, and mount is the name of the volume in reports.
 	dir   string
 	mount string
+	// inMemory is set for a tmpfs.
+	inMemory bool
 	// accounts is replaced, never changed. Its caches are in the order in which they give space back.
 	accounts atomic.Pointer[[]*Account]
 
@@ -105,7 +110,7 @@ func (v *volume) allowanceLocked() int64 {
 	}
 	used, cached, size, err := v.usage()
 	if err != nil {
-		return math.MaxInt64
+		return v.memoryBound()
 	}
 	others, floor := used-cached, int64(floorShare*float64(size))
 	room := v.limit.Bytes(size) - others
@@ -114,7 +119,22 @@ func (v *volume) allowanceLocked() int64 {
 		// The compactor subtracts only the caches of its own member, and other members may share the volume.
 		allowance = min(allowance, int64(v.retention*float64(size))-floor-others)
 	}
-	return max(allowance, min(floor, room/2), 0)
+	return min(max(allowance, min(floor, room/2), 0), v.memoryBound())
+}
+
+// memoryBound returns the bytes that the memory of the process allows the caches of the volume. The volumes in memory
+// that have caches get equal parts.
+func (v *volume) memoryBound() int64 {
+	if !v.inMemory {
+		return math.MaxInt64
+	}
+	sharing := int64(1)
+	for _, other := range v.budget.allVolumes() {
+		if other != v && other.inMemory && len(other.caches()) > 0 {
+			sharing++
+		}
+	}
+	return int64(memoryShare*float64(v.budget.memory)) / sharing
 }
 
 func (v *volume) allowance() int64 {

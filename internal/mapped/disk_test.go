@@ -127,3 +127,38 @@ func TestRingWithoutItsDirectory(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, cached)
 }
+
+// Rings on a tmpfs share an eighth of the memory, and little of them goes to the heap. On a disk, or with much memory,
+// they keep all records.
+func TestFilesInMemory(t *testing.T) {
+	needs.Linux(t, "/proc")
+	const written = 2 << 20
+	for name, c := range map[string]struct {
+		inMemory bool
+		memory   int64
+		files    int64
+		heap     int64
+	}{
+		"tmpfs":       {true, 8 << 20, 1 << 20, 512 << 10},
+		"much memory": {true, 1 << 30, 3 * written, 0},
+		"disk":        {false, 8 << 20, 3 * written, 0},
+	} {
+		dir, heap := t.TempDir(), int64(0)
+		budget := diskbudget.New(diskbudget.Deps{
+			Space:    func(string) (int64, int64, error) { return occupied(dir), 1 << 40, nil },
+			InMemory: func(string) bool { return c.inMemory },
+			Memory:   c.memory,
+		})
+		for _, kind := range []diskbudget.Kind{diskbudget.SkipIndexes, diskbudget.Columns, diskbudget.Blocks} {
+			cfg := Config{Dir: dir, DiskBytes: 1 << 30, MemoryBytes: 64 << 20, Budget: budget, Kind: kind}
+			d := &smallDisk{Ring: NewRing(cfg, func(uint32, []uint64) {})}
+			t.Cleanup(d.Clear)
+			for k := range written / recordSize {
+				require.True(t, d.put(t, nil, byte(k))(), name)
+			}
+			heap += d.heap
+		}
+		require.Equal(t, c.files, occupied(dir), name)
+		require.Equal(t, c.heap, heap, name)
+	}
+}

@@ -17,6 +17,9 @@ const (
 	positionBytes, positionsShare = 100, 16
 	// evictedShare limits evicted segments that queries still pin to this fraction of the ring. See overdrawn.
 	evictedShare = 4
+	// If files are in memory, the heap is no way around their bound. A ring that other caches have crowded out keeps
+	// only 1/fallbackShare of that bound there.
+	fallbackShare = 4
 )
 
 // Ring is a ring buffer of records with a size limit. When it is full, it evicts a segment that was not used lately,
@@ -78,6 +81,8 @@ func NewRing(cfg Config, dropped func(number uint32, hashes []uint64)) *Ring {
 		if size := r.account.VolumeSize(); size > 0 {
 			r.limit = min(r.limit, size)
 		}
+		bound := r.account.MemoryBound()
+		r.limit, r.heapLimit = min(r.limit, bound), min(r.heapLimit, bound/fallbackShare)
 	}
 	return r
 }

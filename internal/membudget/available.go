@@ -16,7 +16,10 @@ const unknownMemory = 4 << 30
 
 // Available is what the process may use: the least of the machine's memory, the limits of its cgroups and GOMEMLIMIT,
 // as they were at the first call.
-var Available = sync.OnceValue(func() int64 { return min(availableAt("/"), debug.SetMemoryLimit(-1)) })
+var Available = sync.OnceValue(func() int64 { return min(SystemLimit(), debug.SetMemoryLimit(-1)) })
+
+// SystemLimit is Available without GOMEMLIMIT. Files on a tmpfs count only against this limit.
+var SystemLimit = sync.OnceValue(func() int64 { return availableAt("/") })
 
 func availableAt(root string) int64 {
 	least := int64(math.MaxInt64)

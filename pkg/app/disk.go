@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 
 	"logstore/internal/diskbudget"
+	"logstore/internal/membudget"
 	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/retention"
 )
@@ -19,6 +20,8 @@ const pendingDirectory = "pending-index"
 func (a *App) newDisk() error {
 	a.disk = diskbudget.New(diskbudget.Deps{
 		Space:      filesystem.DiskSpace,
+		InMemory:   diskbudget.InMemory,
+		Memory:     membudget.SystemLimit(),
 		Registerer: a.registry,
 		Logger:     a.logger.With("component", "disk"),
 	})
