@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/backoff"
 	"logstore/internal/diskbudget"
 	"logstore/internal/monotime"
 	"logstore/pkg/format/schema"
@@ -249,7 +250,11 @@ func (u *uploader) lastUpload(ctx context.Context) error {
 	if u.transfer == nil {
 		return u.flushBefore(ctx, math.MaxInt64)
 	}
-	short, cancel := context.WithTimeout(ctx, maxUploadWait)
+	renewals := 0
+	if leavesTimeForTransfer := u.cfg.ShutdownTimeout >= (uploadRenewals+2)*maxUploadWait; leavesTimeForTransfer {
+		renewals = uploadRenewals
+	}
+	short, cancel := backoff.WithProgressTimeout(ctx, maxUploadWait, renewals, u.local.waiting)
 	defer cancel()
 	err := u.flushBefore(short, math.MaxInt64)
 	if err == nil {
