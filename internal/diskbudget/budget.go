@@ -132,6 +132,16 @@ func (b *Budget) Bound(dir string, share float64, limit int64) int64 {
 	return part
 }
 
+// MemoryBound returns the most bytes that caches may hold in files that are in memory. It is 0 if all are on disks.
+func (b *Budget) MemoryBound() (bytes int64) {
+	for _, v := range b.allVolumes() {
+		if v.inMemory && len(v.caches()) > 0 {
+			bytes += v.memoryBound()
+		}
+	}
+	return bytes
+}
+
 // Trim shrinks the caches of all volumes to their allowances.
 func (b *Budget) Trim() {
 	for _, v := range b.allVolumes() {

@@ -29,7 +29,9 @@ func TestVolumesInMemoryShareTheirBound(t *testing.T) {
 		InMemory: func(string) bool { return true },
 		Memory:   800,
 	})
+	require.Zero(t, b.MemoryBound())
 	accounts := []*Account{b.Cache(IndexCopies, t.TempDir(), nil), b.Cache(Blocks, "/proc", nil)}
+	require.EqualValues(t, 100, b.MemoryBound())
 	for _, a := range accounts {
 		require.True(t, a.Take(50))
 		require.False(t, a.Take(1))

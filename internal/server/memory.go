@@ -72,3 +72,11 @@ func TuneMemory(logger *slog.Logger) {
 	}
 	logger.Debug("garbage collector", "gogc", gcPercent, "ballast", len(ballast)*ballastBlock)
 }
+
+// ReserveMemory lowers the memory limit of the garbage collector if that limit leaves no room for some bytes that the
+// collector does not see, such as files on a tmpfs.
+func ReserveMemory(bytes int64) {
+	if bytes > 0 {
+		debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), membudget.SystemLimit()/10*9-bytes))
+	}
+}

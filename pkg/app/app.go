@@ -370,6 +370,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts := server.NewGroup(ctx, a.logger, &a.states)
 	// Bottom up: the last part started is the first one stopped.
 	parts.Start("tracing", a.tracer.Run)
+	server.ReserveMemory(a.disk.MemoryBound())
 	parts.Start("disk", a.disk.Run)
 	parts.Start("limits", a.runtime.Run)
 	parts.Start("ingest rules", server.IfAny(a.ingestRules != nil, a.runIngestRules))
