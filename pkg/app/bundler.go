@@ -11,7 +11,6 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
-	"logstore/pkg/store/skipstore"
 )
 
 // maxMergeMemory bounds the memory for merges of bundles, which is a tenth of the memory of the process.
@@ -29,7 +28,7 @@ func (a *App) newBundler(index []objstore.Bucket) (*bundler.Bundler, error) {
 		Bucket:       bucket,
 		Build:        a.rebuildSkipIndex,
 		Write:        a.store.SkipIndexes().WriteRebuilt,
-		ReadTiny:     a.readTinyChunk,
+		ReadTiny:     a.store.ReadTinyChunk,
 		Copies:       a.store.SkipIndexes(),
 		PerPass:      a.set.SkipIndexesAt.PerPass,
 		Memory:       min(membudget.Available()/10, maxMergeMemory),
@@ -48,11 +47,6 @@ func (a *App) newBundler(index []objstore.Bucket) (*bundler.Bundler, error) {
 // rebuildSkipIndex builds the skip index of a chunk on a processor that neither pushes nor queries need.
 func (a *App) rebuildSkipIndex(ctx context.Context, name schema.ChunkName) ([]byte, error) {
 	return a.store.RebuildSkipIndex(a.cpu.Enter(cpupool.WithOwner(ctx, &cpupool.Owner{Background: true})), name)
-}
-
-// readTinyChunk is rebuildSkipIndex for a chunk that is to be copied.
-func (a *App) readTinyChunk(ctx context.Context, name schema.ChunkName) (*skipstore.TinyChunk, error) {
-	return a.store.ReadTinyChunk(a.cpu.Enter(cpupool.WithOwner(ctx, &cpupool.Owner{Background: true})), name)
 }
 
 // somePeerAway reports whether a member is unhealthy in the ring.

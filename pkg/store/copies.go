@@ -8,7 +8,6 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
-	"logstore/pkg/store/skipstore"
 )
 
 // openCopy returns the chunk from its copy, or nil if its object has to be read.
@@ -72,15 +71,7 @@ func (p *chunkRef) isTiny(ctx context.Context) bool {
 	return index != nil && index.Tiny()
 }
 
-// ReadTinyChunk reads a chunk for SkipIndexes().CopyStored. Errors are those of a chunk.
-func (s *Store) ReadTinyChunk(ctx context.Context, name schema.ChunkName) (*skipstore.TinyChunk, error) {
-	object, err := s.verifiedObject(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	index, err := s.skipIndexes.Rebuild(ctx, name.ChunkRef, object)
-	if err != nil {
-		return nil, err
-	}
-	return &skipstore.TinyChunk{Ref: name.ChunkRef, Object: object, SkipIndex: index}, nil
+// ReadTinyChunk reads a chunk's object for SkipIndexes().CopyStored. Errors are those of a chunk.
+func (s *Store) ReadTinyChunk(ctx context.Context, name schema.ChunkName) ([]byte, error) {
+	return s.verifiedObject(ctx, name)
 }

@@ -34,7 +34,7 @@ type Bundler struct {
 	Build func(ctx context.Context, name schema.ChunkName) ([]byte, error)
 	Write func(ctx context.Context, encoded map[model.ChunkRef][]byte) error
 	// ReadTiny reads a tiny chunk, and Copies stores and merges their copies. With a Copies of nil, all are removed.
-	ReadTiny func(ctx context.Context, name schema.ChunkName) (*skipstore.TinyChunk, error)
+	ReadTiny func(ctx context.Context, name schema.ChunkName) ([]byte, error)
 	Copies   *skipstore.Store
 	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables, and the
 	// copies of removed chunks.

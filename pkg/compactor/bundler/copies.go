@@ -22,18 +22,16 @@ import (
 const (
 	// minCopied is the number of tiny chunks without a row in a bundle of copies from which a job copies them.
 	minCopied = 16
-	// maxCopiedAtOnce bounds the chunks and skip indexes that a job holds in memory.
+	// maxCopiedAtOnce bounds the chunk objects that a job holds in memory.
 	maxCopiedAtOnce = 4 << 20
 )
 
 // copiedChunks is what a job knows about its bundles of copies.
 type copiedChunks struct {
 	// refs are the tenant's chunks, sorted. owners has the bundle that keeps the row of each, or nil.
-	refs   []model.ChunkRef
-	owners []*candidate
-	// added is what the rows of the bundles add to the stored bytes.
+	refs    []model.ChunkRef
+	owners  []*candidate
 	bundles []*candidate
-	added   float64
 	// damaged is set if a merge could not read all rows.
 	damaged bool
 }
@@ -57,8 +55,7 @@ func (j *job) readCopied(ctx context.Context, refs []model.ChunkRef) (*copiedChu
 	for k, directory := range directories {
 		b := &candidate{Source: Source{ListedBundle: j.copies[k]}}
 		copied.bundles = append(copied.bundles, b)
-		rows := cmp.Or(directory, &copies.Directory{}).Rows
-		for _, row := range rows {
+		for _, row := range cmp.Or(directory, &copies.Directory{}).Rows {
 			switch i, live := slices.BinarySearchFunc(refs, row.ChunkRef, skipindex.CompareBundled); {
 			case !live:
 				b.dead++
@@ -66,7 +63,6 @@ func (j *job) readCopied(ctx context.Context, refs []model.ChunkRef) (*copiedChu
 				b.shadowed++
 			default:
 				copied.owners[i] = b
-				copied.added += float64(b.Size)/float64(len(rows)) - float64(row.Freed)
 				b.owned++
 			}
 		}
@@ -130,8 +126,7 @@ func (j *job) replaceCopies(ctx context.Context, copied *copiedChunks, sources [
 	return nil
 }
 
-// purgeCopies drops the copies of removed chunks in a pass that builds nothing. The other copies must stay, because
-// their skip indexes may lack filters.
+// purgeCopies drops the copies of removed chunks in a pass that builds nothing.
 func (p *pass) purgeCopies(ctx context.Context) error {
 	var errs []error
 	before := p.purged
@@ -183,35 +178,32 @@ func (j *job) purge(ctx context.Context) (purgeAt time.Time, err error) {
 
 // uncopied is a tiny chunk without a row in a bundle of copies.
 type uncopied struct {
-	ref model.ChunkRef
-	skipindex.Footprint
+	ref  model.ChunkRef
+	size int
 }
 
-// findUncopied returns the tiny chunks that lack a row, unless they are few, and the bytes that their copies may add
-// besides their own shares.
-func (j *job) findUncopied(copied *copiedChunks, bundles []skipstore.Surveyed) (missing []uncopied, spare float64) {
-	footprints := make([]skipindex.Footprint, len(copied.refs))
+// findUncopied returns the tiny chunks that lack a row, unless they are few.
+func (j *job) findUncopied(copied *copiedChunks, bundles []skipstore.Surveyed) (missing []uncopied) {
+	sizes := make([]int, len(copied.refs))
 	for _, b := range bundles {
 		if b.Directory == nil {
 			continue
 		}
 		for row, ref := range b.Directory.Refs() {
 			if i, live := slices.BinarySearchFunc(copied.refs, ref, skipindex.CompareBundled); live {
-				footprints[i] = b.Footprints[row]
+				sizes[i] = b.TinySizes[row]
 			}
 		}
 	}
-	for i, f := range footprints {
-		if f.Tiny && copied.owners[i] == nil {
-			missing = append(missing, uncopied{copied.refs[i], f})
-		} else {
-			spare += skipstore.CopyShare * float64(f.Bytes)
+	for i, size := range sizes {
+		if size > 0 && copied.owners[i] == nil {
+			missing = append(missing, uncopied{copied.refs[i], size})
 		}
 	}
 	if len(missing) < minCopied || j.Copies == nil {
-		return nil, 0
+		return nil
 	}
-	return missing, max(0, spare-copied.added)
+	return missing
 }
 
 // lacksCopies reports whether the last job of a tenant of the table has found tiny chunks to copy.
@@ -285,26 +277,19 @@ func (j *job) copyPast(ctx context.Context) error {
 
 // copyTiny copies the tiny chunks that lack a row, until the pass has used up its time or its chunks.
 func (j *job) copyTiny(ctx context.Context, copied *copiedChunks, bundles []skipstore.Surveyed) (err error) {
-	missing, spare := j.findUncopied(copied, bundles)
-	if len(missing) == 0 {
-		return nil
-	}
-	generation, size := 1, 0
-	for i := range j.bundles {
-		generation = max(generation, j.bundles[i].Generation()+1)
-	}
+	missing, size := j.findUncopied(copied, bundles), 0
 	for _, c := range missing {
-		size += c.Bytes
+		size += c.size
 	}
 	// Equal parts, because a few chunks alone compress badly.
-	partSize, sparePerChunk := size/(size/maxCopiedAtOnce+1), spare/float64(len(missing))
+	partSize := size / (size/maxCopiedAtOnce + 1)
 	for len(missing) > 0 && j.mayBuild(ctx) && err == nil {
 		n := 0
 		for size := 0; n < len(missing) && size <= partSize; n++ {
-			size += missing[n].Bytes
+			size += missing[n].size
 		}
 		if n = j.takeRoom(n); n > 0 {
-			err = j.copyChunks(ctx, missing[:n], sparePerChunk*float64(n), generation)
+			err = j.copyChunks(ctx, missing[:n])
 		}
 		missing = missing[n:]
 	}
@@ -312,23 +297,21 @@ func (j *job) copyTiny(ctx context.Context, copied *copiedChunks, bundles []skip
 }
 
 // copyChunks reads some chunks and writes their copies. An unreadable chunk gets a row without a copy.
-func (j *job) copyChunks(ctx context.Context, missing []uncopied, spare float64, generation int) error {
+func (j *job) copyChunks(ctx context.Context, missing []uncopied) error {
 	if err := j.memory.Acquire(ctx, maxBundle); err != nil {
 		return err
 	}
 	defer j.memory.Release(maxBundle)
-	chunks := make([]*skipstore.TinyChunk, len(missing))
+	read := make([][]byte, len(missing))
 	var warn sync.Once
 	group, reading := errgroup.WithContext(ctx)
 	for i, c := range missing {
 		if j.builds.Acquire(reading, 1) != nil {
 			break
 		}
-		group.Go(func() error {
+		group.Go(func() (err error) {
 			defer j.builds.Release(1)
-			read, err := j.ReadTiny(reading, j.Bucket.NameOf(c.ref))
-			chunks[i] = cmp.Or(read, &skipstore.TinyChunk{Ref: c.ref})
-			chunks[i].Unfiltered = !c.Filtered
+			read[i], err = j.ReadTiny(reading, j.Bucket.NameOf(c.ref))
 			if isUnreadable(err) {
 				warn.Do(func() { j.Logger.Warn("tiny chunk unreadable, run logstore check to find all", "err", err) })
 				return nil
@@ -339,7 +322,14 @@ func (j *job) copyChunks(ctx context.Context, missing []uncopied, spare float64,
 	if err := cmp.Or(group.Wait(), ctx.Err()); err != nil {
 		return err
 	}
-	return j.Copies.CopyStored(ctx, chunks, spare, generation)
+	objects := make(map[model.ChunkRef][]byte, len(missing))
+	for i, c := range missing {
+		objects[c.ref] = read[i]
+	}
+	if err := j.Copies.CopyStored(ctx, objects); err != nil {
+		return err
+	}
+	return objstore.Sync(ctx, j.t.chunks)
 }
 
 // earlier returns the earlier of two times, unless that is zero.

@@ -46,7 +46,7 @@ func inDayOfJobs(t *testing.T, test func(t *testing.T, d *dayOfJobs)) {
 func (d *dayOfJobs) restart() {
 	b, skipIndexes := d.newBundler(), d.store.SkipIndexes()
 	b.Build, b.Write, b.Copies, b.PerPass = d.store.RebuildSkipIndex, skipIndexes.WriteRebuilt, skipIndexes, 1000
-	b.ReadTiny = func(ctx context.Context, name schema.ChunkName) (*skipstore.TinyChunk, error) {
+	b.ReadTiny = func(ctx context.Context, name schema.ChunkName) ([]byte, error) {
 		d.read.Add(1)
 		return d.store.ReadTinyChunk(ctx, name)
 	}
@@ -103,13 +103,6 @@ func (d *dayOfJobs) requireCopied(want []model.ChunkRef) string {
 	return keys[0]
 }
 
-func (d *dayOfJobs) storedBytes() (size float64) {
-	for _, o := range d.list("") {
-		size += float64(o.Size)
-	}
-	return size
-}
-
 func TestExpiredCopiesAreErased(t *testing.T) {
 	inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
 		d.flush(40)
@@ -157,7 +150,7 @@ func TestStoredChunksAreCopiedOnce(t *testing.T) {
 		d.passes(10)
 		require.NoError(t, d.Put(t.Context(), d.list(notesPrefix)[0].Key, nil))
 		require.NoError(t, d.store.DeleteChunk(t.Context(), d.bundler.Bucket.NameOf(d.refs["acme"][0])))
-		before := d.storedBytes()
+		before := d.list(skipstore.BundlePrefix)[0]
 
 		for round := range int64(2) {
 			d.restart()
@@ -165,7 +158,7 @@ func TestStoredChunksAreCopiedOnce(t *testing.T) {
 			key := d.requireCopied(d.refs["acme"][1:])
 			require.Equal(t, 40*(round+1), d.read.Load())
 			require.Len(t, d.list(skipstore.BundlePrefix), 2)
-			require.Less(t, d.storedBytes(), 1.05*before)
+			require.Contains(t, d.list(skipstore.BundlePrefix), before, "the skip indexes stay as they are")
 
 			d.requests = nil
 			d.restart()

@@ -126,12 +126,11 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 		}
 		delete(plan.replaced, written[i].ID())
 	}
-	missing, _ := j.findUncopied(copied, plan.surveyed)
 	return &outcome{
 		state:       j.stateOf(bundles, plan.replaced),
 		replaced:    plan.replaced,
 		purgeAt:     earlier(plan.purgeAt, purgeCopiesAt),
-		lacksCopies: len(missing) > 0,
+		lacksCopies: len(j.findUncopied(copied, plan.surveyed)) > 0,
 	}, nil
 }
 

@@ -140,7 +140,6 @@ func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
 		if err != nil {
 			return next, err
 		}
-		j.bundles = append(j.bundles, written...) // Trimmed skip indexes need a higher generation than these.
 	}
 	return next, j.copyOpen(ctx, plan)
 }

@@ -35,15 +35,13 @@ type Row struct {
 	model.ChunkRef
 	// Size is the size of the copy. It is 0 for a chunk that was examined and gets none.
 	Size int32
-	// Freed is the number of bytes that the chunk's skip index has given up for the copy.
-	Freed int32
 }
 
 // Writer encodes a bundle. It compresses the copies as they are added.
 type Writer struct {
 	// Tenant is the owner of all chunks.
 	Tenant string
-	// Rows are those that were added. The caller may set their field Freed.
+	// Rows are those that were added.
 	Rows []Row
 
 	// frames is the encoded table of the finished frames, and data has their bytes.
@@ -58,8 +56,8 @@ type Writer struct {
 
 // Add appends the row of a chunk that the bundle lacks. c may be nil. Queries decompress least if the chunks ascend in
 // time.
-func (w *Writer) Add(ref model.ChunkRef, c Copy, freed int32) {
-	w.Rows = append(w.Rows, Row{ChunkRef: ref, Size: int32(len(c)), Freed: freed})
+func (w *Writer) Add(ref model.ChunkRef, c Copy) {
+	w.Rows = append(w.Rows, Row{ChunkRef: ref, Size: int32(len(c))})
 	if w.text = append(w.text, c...); len(w.text) >= frameBytes {
 		w.endFrame()
 	}
@@ -77,9 +75,6 @@ func (w *Writer) endFrame() {
 	w.frameCount++
 }
 
-// Compressed returns the size of the finished frames.
-func (w *Writer) Compressed() int { return len(w.data) }
-
 // Span returns when the first and the last chunk begin, in ms.
 func (w *Writer) Span() (first, last int64) {
 	first, last = math.MaxInt64, math.MinInt64
@@ -89,7 +84,7 @@ func (w *Writer) Span() (first, last int64) {
 	return first, last
 }
 
-// Bytes returns the bundle, and the size of the directory with which it begins. It may be called repeatedly.
+// Bytes returns the bundle, and the size of the directory with which it begins.
 func (w *Writer) Bytes() (data []byte, directory int, err error) {
 	if w.firstOpen < len(w.Rows) {
 		w.endFrame()
@@ -102,7 +97,8 @@ func (w *Writer) Bytes() (data []byte, directory int, err error) {
 		data = binary.BigEndian.AppendUint64(data, row.Fingerprint)
 		data = binary.AppendVarint(data, row.Through-row.From)
 		data = binary.BigEndian.AppendUint32(data, row.Checksum)
-		data = binary.AppendUvarint(binary.AppendUvarint(data, uint64(row.Size)), uint64(row.Freed))
+		data = binary.AppendUvarint(data, uint64(row.Size))
+		data = append(data, 0) // The last field of a row is unused.
 		previous = row.From
 	}
 	data = append(binary.AppendUvarint(data, uint64(w.frameCount)), w.frames...)
@@ -158,7 +154,8 @@ func (d *Directory) readRows(r *decbuf.Buf, tenant string) {
 		from += r.Varint()
 		row.Tenant, row.From, row.Fingerprint = tenant, from, r.Be64()
 		row.Through, row.Checksum = from+r.Varint(), r.Be32()
-		row.Size, row.Freed = int32(r.Upto(maxCopy)), int32(r.Upto(math.MaxInt32))
+		row.Size = int32(r.Upto(maxCopy))
+		r.Upto(math.MaxInt32) // The last field of a row is unused.
 		d.sorted[i] = int32(i)
 	}
 }

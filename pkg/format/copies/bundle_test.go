@@ -55,7 +55,7 @@ func encode(t *testing.T, chunks, padding int) (data []byte, directory int) {
 		if i == refusedRow {
 			object = object[1:]
 		}
-		w.Add(ref, Of(object, nil), int32(i))
+		w.Add(ref, Of(object, nil))
 	}
 	data, directory, err := w.Bytes()
 	require.NoError(t, err)
@@ -69,7 +69,8 @@ func requireChunks(t *testing.T, d *Directory, data []byte, chunks, padding int)
 		require.NoError(t, d.ReadFrame(data, frame, new([]byte), func(i int, c Copy) {
 			seen++
 			row, foundIn := d.Find(d.Rows[i].ChunkRef)
-			require.Equal(t, []int{i, frame}, []int{int(row.Freed), foundIn})
+			require.Same(t, &d.Rows[i], row)
+			require.Equal(t, frame, foundIn)
 			if i == refusedRow {
 				require.Empty(t, c)
 				return

@@ -69,11 +69,6 @@ func (o *ChunkIndex) BuildFields(room int) {
 	whole := o.appendChunkBounds(nil, fields, boundsRoom/2)
 	size += len(whole) + chooseBounds(fields, boundsRoom-len(whole), plain)
 	o.chooseColumns(fields, room-size, plain)
-	o.storeFields(fields, whole, plainCatalogue)
-}
-
-// storeFields encodes the groups. whole has the bounds of the chunk.
-func (o *ChunkIndex) storeFields(fields []*chunkField, whole []byte, plainCatalogue int) {
 	s := &storedFields{parts: make(groupParts, FieldGroups)}
 	s.parts[0] = appendFrame(whole, appendCatalogue(nil, fields), plainCatalogue)
 	for _, f := range fields {

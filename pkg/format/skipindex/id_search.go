@@ -27,9 +27,7 @@ const maxSoughtHashes = 16
 // SeekIDs returns the search for the first of the predicates that ID sets can answer, or nil if there is none.
 func SeekIDs(predicates []Predicate) IDSearch {
 	for _, d := range predicates {
-		search, ok := IDSearch(nil).with(d)
-		surelyFew := 3*len(search) <= maxSoughtHashes // This runs for each chunk, and an ID has up to three hashes.
-		if ok && (surelyFew || len(search.Hashes()) <= maxSoughtHashes) {
+		if search, ok := IDSearch(nil).with(d); ok && len(search.Hashes()) <= maxSoughtHashes {
 			return search
 		}
 	}

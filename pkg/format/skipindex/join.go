@@ -3,7 +3,7 @@ package skipindex
 // Join adds the parts in a record to a skip index that a Decoder has returned, before it is shared. It reports false,
 // having added nothing, if the record is of another skip index.
 func (o *ChunkIndex) Join(r Cached) bool {
-	if !o.matches(r) && !o.keepRestoredFilter(r) {
+	if !o.matches(r) {
 		return false
 	}
 

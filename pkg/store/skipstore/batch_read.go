@@ -26,8 +26,7 @@ type QueryBatch struct {
 	once   sync.Once
 	owners map[bundleOwner]*wantedBundles
 	// sifting is set once Sift has been called.
-	sifting  atomic.Bool
-	knownIDs knownIDs
+	sifting atomic.Bool
 	// matchingCopies counts the chunks since CopyRulesOut has last ruled one out.
 	matchingCopies atomic.Int64
 	// copies are the bundles of copies that were last read ahead.

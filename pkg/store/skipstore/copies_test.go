@@ -1,8 +1,10 @@
 package skipstore_test
 
 import (
+	"archive/zip"
 	"context"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -13,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/shortcut"
-	"logstore/internal/testshort"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/copies"
@@ -96,16 +97,14 @@ func runsOf(app string, runs, lines, ids int) (chunks [][]refeval.Entry) {
 
 // stored is what a bucket has besides its index.
 type stored struct {
-	bytes   int64
 	bundles []skipstore.ListedBundle
-	// text has all copies. trimmed counts those whose skip indexes have made room.
-	text            []byte
-	copied, trimmed int
+	// text has all copies.
+	text   []byte
+	copied int
 }
 
 func (d *described) stored() (s stored) {
 	require.NoError(d.t, d.Bucket.List(d.ctx, "", func(o objstore.ObjectInfo) error {
-		s.bytes += o.Size
 		if name, _ := skipstore.ParseBundleKey(o.Key); name.HasCopies() {
 			s.bundles = append(s.bundles, skipstore.ListedBundle{BundleName: name, Size: o.Size})
 		}
@@ -114,10 +113,9 @@ func (d *described) stored() (s stored) {
 	for i := range s.bundles {
 		data, directory, err := s.bundles[i].ReadCopies(d.ctx, d.Bucket)
 		require.NoError(d.t, err)
-		require.NoError(d.t, directory.ReadAll(data, func(row int, c copies.Copy) {
+		require.NoError(d.t, directory.ReadAll(data, func(_ int, c copies.Copy) {
 			s.text = append(s.text, c...)
 			s.copied += min(1, len(c))
-			s.trimmed += min(1, int(directory.Rows[row].Freed))
 		}))
 	}
 	return s
@@ -165,7 +163,7 @@ func TestCopiedChunksKeepTheirCatalogues(t *testing.T) {
 	var values []engine.Value
 	for _, withCopies := range []bool{false, true} {
 		d := newFlushed(t, withCopies, chunks)
-		require.Equal(t, withCopies, d.stored().trimmed > 0)
+		require.Equal(t, withCopies, d.stored().copied > 0)
 		res, err := (&engine.Engine{}).Run(d.ctx, d.store, request, engine.Limits{})
 		require.NoError(t, err)
 		require.Zero(t, d.Whole)
@@ -176,35 +174,67 @@ func TestCopiedChunksKeepTheirCatalogues(t *testing.T) {
 	require.Equal(t, values[0], values[1])
 }
 
-func TestIDTableReplacesTrimmedFilters(t *testing.T) {
-	chunks := runsOf("job", 64, 12, 1)
-	d := newFlushed(t, true, chunks)
-	_, id, _ := strings.Cut(chunks[9][3].Line, " id=")
-	require.Contains(t, d.run(fmt.Sprintf(`{app="job"} |= %q`, id), 10), id)
-	require.Equal(t, 1, d.Whole)
-	require.Zero(t, d.bundleRequests("copies"))
+// newTrimmed returns a store of the objects that release 0.10.0 wrote for some chunks. A third of these have copies,
+// and skip indexes that lack columns of fields and filters. The others have rows without a copy.
+func newTrimmed(t *testing.T) (d *described, chunks [][]refeval.Entry) {
+	t.Helper()
+	archive, err := zip.OpenReader("testdata/trimmed.zip")
+	require.NoError(t, err)
+	defer archive.Close()
+	d = newFlushed(t, true, nil)
+	for _, f := range archive.File {
+		object, err := fs.ReadFile(archive, f.Name)
+		require.NoError(t, err)
+		require.NoError(t, d.Bucket.Put(d.ctx, f.Name, object))
+		if name, err := schema.ParseChunkKey(f.Name); err == nil {
+			c, err := chunk.Open(object)
+			require.NoError(t, err)
+			require.NoError(t, d.store.PutIndex(d.ctx, []schema.IndexEntry{{Ref: name.ChunkRef, Labels: c.Labels}}))
+		}
+	}
+	d.open()
+	return d, runsOf("job", 64, 12, 1)
 }
 
-func TestCopiesAddFewBytes(t *testing.T) {
-	testshort.Skip(t)
-	const runs = 64
-	for name, c := range map[string]struct {
-		chunks          [][]refeval.Entry
-		copied, trimmed bool
-	}{
-		"short runs":           {runsOf("job", runs, 12, 0), true, true},
-		"short runs with IDs":  {runsOf("job", runs, 12, 1), false, true}, // Catalogues come before copies.
-		"long runs":            {runsOf("job", runs, 100, 0), false, true},
-		"many runs of IDs":     {runsOf("job", 4*runs, 12, 6), false, true},
-		"beside large streams": {append(runsOf("job", runs, 12, 0), runsOf("large", 4, 1500, 8)...), true, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			before, after := newFlushed(t, false, c.chunks).stored(), newFlushed(t, true, c.chunks).stored()
-			require.LessOrEqual(t, float64(after.bytes), 1.045*float64(before.bytes))
-			require.Equal(t, c.copied, after.copied == runs, "%d copies", after.copied)
-			require.Equal(t, c.trimmed, after.trimmed > 0)
-		})
+func TestTrimmedSkipIndexesAnswerExactly(t *testing.T) {
+	d, chunks := newTrimmed(t)
+	_, id, _ := strings.Cut(chunks[9][3].Line, " id=")
+	require.Contains(t, d.run(fmt.Sprintf(`{app="job"} |= %q`, id), 10), id)
+	require.LessOrEqual(t, d.Whole, 2)
+
+	plain := newFlushed(t, false, chunks)
+	compare := func() {
+		for _, q := range []string{
+			countFinished,
+			`{app="job"} |= "default/item-17"`,
+			`{app="job"} |= "quarterly invoices missing"`,
+			`{app="job"} | logfmt | ms > 190`,
+			`sum by (caller) (sum_over_time({app="job"} | logfmt | unwrap ms [5m]))`,
+		} {
+			require.Equal(t, plain.run(q, 5000), d.run(q, 5000), q)
+		}
 	}
+	compare()
+	require.Equal(t, 1.0, d.bundleRequests("copies"))
+	require.NoError(t, d.Delete(d.ctx, d.stored().bundles[0].Key()))
+	d.open()
+	compare()
+}
+
+func TestSizeAloneDecidesOnCopies(t *testing.T) {
+	skipIndexBytes := func(d *described) (size int64) {
+		require.NoError(t, d.Bucket.List(d.ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
+			if name, _ := skipstore.ParseBundleKey(o.Key); !name.HasCopies() {
+				size += o.Size
+			}
+			return nil
+		}))
+		return size
+	}
+	chunks := slices.Concat(runsOf("ids", 30, 12, 6), runsOf("long", 10, 100, 0), runsOf("large", 1, 300, 0))
+	d := newFlushed(t, true, chunks)
+	require.Equal(t, 40, d.stored().copied)
+	require.Equal(t, skipIndexBytes(newFlushed(t, false, chunks)), skipIndexBytes(d))
 }
 
 func TestLostCopiesChangeNoAnswer(t *testing.T) {
@@ -271,7 +301,7 @@ func TestCopiesAgainstPlain(t *testing.T) {
 				e.Line = `{"state":"f\u0061iled"}`
 			case i%50 == 1:
 				e.Metadata = []model.Pair{{Name: "state", Value: "failed"}}
-			case seed%2 == 0 && i%3 == 0: // Such lines take the room of the filters, or get none.
+			case seed%2 == 0 && i%3 == 0: // Such lines fill the filters.
 				e.Line = ""
 				for range r.IntN(30) {
 					e.Line += fmt.Sprintf("%x ", r.Uint64())
@@ -299,9 +329,6 @@ func TestCopiesAgainstPlain(t *testing.T) {
 				diff := difftest.Diff(entries, p, d.asNewRequest(&e))
 				require.Empty(t, diff, "the answer differs from the lines: PLAIN_SEED=%d: %s", seed, p.Text)
 			}
-			if i%8 == 7 {
-				d.store.SkipIndexes().RestoreFilters(d.refs)
-			}
 			if r.IntN(10) == 0 {
 				d.store.SkipIndexes().ClearCache()
 			}
@@ -309,7 +336,6 @@ func TestCopiesAgainstPlain(t *testing.T) {
 	}
 	for _, name := range []string{
 		"chunk: read from its copy", "chunk: skipped by its copy", "block: read in the cache of copies",
-		"chunk: filter built from its copy",
 	} {
 		require.True(t, testing.Short() || shortcut.Counts()[name] > before[name], name)
 	}

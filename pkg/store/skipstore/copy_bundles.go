@@ -103,7 +103,7 @@ func (s *Store) MergeCopies(
 		// The rows from a damaged frame on are dropped, and the bundler copies their chunks again.
 		_ = directory.ReadAll(data, func(number int, c copies.Copy) {
 			if row := &directory.Rows[number]; keep(i, row.ChunkRef) {
-				w.Add(row.ChunkRef, c, row.Freed)
+				w.Add(row.ChunkRef, c)
 			}
 		})
 	}

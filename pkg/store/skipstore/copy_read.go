@@ -87,7 +87,6 @@ func (s *Store) CopyRulesOut(ref *model.ChunkRef, predicates []skipindex.Predica
 	}
 	batch.matchingCopies.Store(0)
 	skippedByCopy.Taken(1)
-	s.noteRuledOut(ref, predicates)
 	return true
 }
 
@@ -240,14 +239,6 @@ func (p *bundleCache) downloadedCopies(key string) (d *downloadedCopies) {
 		d, _ = p.downloaded.Get(key)
 	}
 	return d
-}
-
-// hasCopies reports whether the cached list of a group has a bundle of copies.
-func (p *bundleCache) hasCopies(g bundleGroup) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	l := p.lists[g]
-	return l != nil && len(l.copies) > 0
 }
 
 func (p *bundleCache) keepCopies(key string, d *downloadedCopies) {

@@ -31,29 +31,7 @@ func taken(name string, call func()) int {
 	return shortcut.Counts()[name] - before
 }
 
-func TestRepeatedSearchesRestoreFilters(t *testing.T) {
-	const rare, byCopy = `{app="job"} |= "quarterly invoices missing"`, "chunk: skipped by its copy"
-	chunks := runsOf("job", 64, 12, 1)
-	chunks[5][5].Line = "quarterly invoices missing"
-	plain, d := newFlushed(t, false, chunks), newFlushed(t, true, chunks)
-	want := plain.run(rare, 10)
-	search := func() {
-		require.Equal(t, want, d.run(rare, 10))
-		d.store.SkipIndexes().AwaitBuilds()
-	}
-	search()
-	require.Greater(t, taken(byCopy, search), 20)
-	for range 10 {
-		search()
-	}
-	require.Less(t, taken(byCopy, search), 10) // Filters have false positives, and counters collide.
-
-	const ofFields = `{app="job"} | logfmt | ms > 198`
-	require.Equal(t, plain.run(ofFields, 100), d.run(ofFields, 100))
-	require.Less(t, taken(byCopy, search), 10, "the filters stay when other parts are read")
-}
-
-func TestChunksWithoutFiltersAreRuledOutBeforeTheirPlans(t *testing.T) {
+func TestCopiedChunksAreRuledOutBeforeTheirPlans(t *testing.T) {
 	chunks := runsOf("job", 64, 12, 1)
 	for run, entries := range chunks {
 		entries[0].Metadata = []model.Pair{{Name: "run", Value: fmt.Sprint("r", run)}}

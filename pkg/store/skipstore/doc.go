@@ -14,8 +14,8 @@
 //     start builds them again (store.RestoreSkipIndexes). If that fails, queries read the chunks instead, until package
 //     bundler has rebuilt the skip indexes after the end of the day.
 //   - slice: a piece of a new bundle in the cache that members share, such as Redis (write_through.go).
-//   - copy: the entries of a tiny chunk in a bundle of copies (package copies). copy_write.go decides which chunks get
-//     one, and copy_read.go when a query reads it in place of the chunk's object.
+//   - copy: the entries of a tiny chunk in a bundle of copies (package copies). copy_write.go writes it, and
+//     copy_read.go decides when a query reads it in place of the chunk's object.
 //   - Erasure: the removal of single skip indexes and copies from the bucket, for delete requests (erase.go).
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
 //     miss also reads the same parts from the bundles of its other days, so that a month takes one round trip

@@ -51,11 +51,7 @@ func (s *Store) CanSkip(ref *model.ChunkRef, predicates []skipindex.Predicate, f
 	if _, none := p.summary.None(); none {
 		return 0, false
 	}
-	blocks, ok = p.summary.CanSkip(p.record(seg), predicates, first, last)
-	if !ok && p.summary.LacksFilter() && skipindex.LacksPairs(p.record(seg), predicates) {
-		return 1, true
-	}
-	return blocks, ok
+	return p.summary.CanSkip(p.record(seg), predicates, first, last)
 }
 
 // get returns the cached skip index of a chunk. known is false if its wanted parts are not cached. A nil o that is

@@ -52,14 +52,13 @@ func (s *Store) WriteRebuilt(ctx context.Context, encoded map[model.ChunkRef][]b
 		groups[g][ref] = data
 	}
 
+	put := func(ctx context.Context, to objstore.Bucket, key string, data []byte) error {
+		return to.Put(ctx, key, data)
+	}
 	for g, objects := range groups {
-		if err := s.writeGroupBy(ctx, g, objects, 0, putUncached); err != nil {
+		if err := s.writeGroupBy(ctx, g, objects, put); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func putUncached(ctx context.Context, to objstore.Bucket, key string, data []byte) error {
-	return to.Put(ctx, key, data)
 }

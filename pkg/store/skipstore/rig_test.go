@@ -36,17 +36,6 @@ func (s *Store) SiftFrom(bytes int) { s.minSifted = bytes }
 // DescribeNothing disables building skip indexes in the background.
 func (s *Store) DescribeNothing() { s.undescribed = background.NewQueue(0) }
 
-// AwaitBuilds waits for the skip indexes and filters that are queued.
-func (s *Store) AwaitBuilds() {
-	done := make(chan struct{})
-	if s.undescribed.Add(func() { close(done) }) {
-		<-done
-	}
-}
-
-// RestoreFilters builds the filters of the chunks whose copies are cached.
-func (s *Store) RestoreFilters(refs []model.ChunkRef) { s.restoreFilters(refs) }
-
 // AwaitListings waits for the goroutines of ListAhead.
 func (s *Store) AwaitListings() { s.bundles.listingAhead.Wait() }
 

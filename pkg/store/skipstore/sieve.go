@@ -35,8 +35,6 @@ type sieve struct {
 	want skipindex.Parts
 	// minBytes is what a search would read of a bundle, from which on the bundle is sifted.
 	minBytes int
-	// copied has the tables with copies. Some of their skip indexes may lack filters.
-	copied map[string]bool
 }
 
 // newSieve returns the sieve for some bundles.
@@ -45,20 +43,16 @@ func (s *Store) newSieve(w *wantedBundles, search skipindex.IDSearch, want skipi
 	if objstore.IsDirectory(w.bucket) || slices.ContainsFunc(w.bundles.list, v.takes) {
 		v.minBytes /= 8
 	}
-	v.copied = map[string]bool{}
-	for _, p := range w.bundles.list {
-		v.copied[p.Table] = s.bundles.hasCopies(bundleGroup{w.bundleOwner, p.Table})
-	}
 	return v
 }
 
 // takes reports whether a bundle is sifted.
 func (v *sieve) takes(p *wantedBundle) bool {
 	ranges, _ := p.ranges(v.want)
-	// The smallest filter is more than half as large as its row and its head. Where copies have replaced the filters,
-	// only the ID table spares the search all their lines.
+	// The smallest filter is more than half as large as its row and its head. Release 0.10.0 dropped the filters of
+	// copied chunks, and only the ID table spares the search all their lines.
 	lacksFilters := int(p.Size)-p.IDs.Size()-p.Middle.To < p.Middle.Len()/2
-	return p.IDs.PageSize > 0 && (sizeOf(ranges) >= v.minBytes || lacksFilters || v.copied[p.Table])
+	return p.IDs.PageSize > 0 && (sizeOf(ranges) >= v.minBytes || lacksFilters)
 }
 
 // siftedBundle is the result of sifting a bundle. Its zero value says nothing.
@@ -94,19 +88,15 @@ func (s *Store) Sift(
 
 // Sifted is Sift as far as bundles have been sifted. It does not block.
 func (s *Store) Sifted(ref model.ChunkRef, predicates []skipindex.Predicate, batch *QueryBatch) (blocks int, ok bool) {
-	search := skipindex.SeekIDs(predicates)
-	if batch == nil || search == nil {
+	if batch == nil || !batch.sifting.Load() {
 		return 0, false
-	}
-	if !batch.sifting.Load() {
-		return s.knownToLack(&ref, search, &batch.knownIDs)
 	}
 	w := s.wantedWith(ref, batch)
 	if w == nil || w.sieve.Load() == nil {
 		return 0, false
 	}
 	soFar := func(p *wantedBundle) *siftedBundle { return p.sifted.Load() }
-	return w.ruledOut(ref, search, soFar)
+	return w.ruledOut(ref, skipindex.SeekIDs(predicates), soFar)
 }
 
 // ruledOut returns the verdict of the first sifted bundle that has a chunk, in the order of readWanted.

@@ -54,7 +54,6 @@ type Store struct {
 	bundles bundleCache
 	// undescribed has the chunks without a skip index that queries have read.
 	undescribed *background.Queue
-	searched    *searchedCopies
 	// suspendedUntil is the time in ns until which no skip indexes are requested, because the bucket was unavailable.
 	suspendedUntil atomic.Int64
 }
@@ -68,7 +67,6 @@ func New(deps Deps) (*Store, error) {
 		bucket: deps.Bucket, table: deps.Table, shared: deps.Shared, cfg: deps.Config, now: time.Now, buffer: newWriteBuffer(), metrics: newMetrics(deps.Registerer),
 		cache: newMmapCache(deps.Config.room()), undescribed: background.NewQueue(maxUndescribed),
 		minSifted: minSiftedBytes,
-		searched:  &searchedCopies{},
 	}, nil
 }
 
@@ -95,8 +93,8 @@ func (s *Store) PutDescribed(ctx context.Context, ref model.ChunkRef, object []b
 	}
 	s.put(ref, o)
 	data := o.Append(nil)
-	if s.cfg.Copies {
-		s.buffer.addFlushed(s.groupOf(ref), o, data, object)
+	if s.cfg.Copies && o.Tiny() {
+		s.buffer.addTiny(s.groupOf(ref), ref, data, object)
 		return s.uploadIfFull(ctx)
 	}
 	return s.addToBuffer(ctx, ref, data)

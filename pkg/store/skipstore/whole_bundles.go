@@ -138,19 +138,19 @@ func readDirectories(
 	return directories, err
 }
 
-// Surveyed is the directory of a bundle, with the footprint of each of its rows.
+// Surveyed is the directory of a bundle, with the result of its method TinySizes.
 type Surveyed struct {
-	Directory  *skipindex.Bundle
-	Footprints []skipindex.Footprint
+	Directory *skipindex.Bundle
+	TinySizes []int
 }
 
-// Survey is ReadDirectories with the footprints of the chunks.
+// Survey is ReadDirectories with the sizes of the tiny chunks.
 func Survey(ctx context.Context, in objstore.Bucket, bundles []ListedBundle) ([]Surveyed, error) {
 	out := make([]Surveyed, len(bundles))
 	err := readEach(ctx, len(bundles), func(ctx context.Context, i int) error {
 		middle, err := bundles[i].readMiddle(ctx, in)
 		if directory := bundles[i].directoryOf(middle); directory != nil {
-			out[i] = Surveyed{directory, directory.Footprints(middle)}
+			out[i] = Surveyed{directory, directory.TinySizes(middle)}
 		}
 		return err
 	})

@@ -26,17 +26,9 @@ type writeBuffer struct {
 	mu     sync.Mutex
 	groups map[bundleGroup]map[model.ChunkRef][]byte
 	bytes  int
-	// flushed has the chunks of the groups, and tinyBytes is the size of their objects in it.
-	flushed   map[bundleGroup]*flushed
+	// tiny has the objects of the groups' tiny chunks, and tinyBytes is their size.
+	tiny      map[bundleGroup]map[model.ChunkRef][]byte
 	tinyBytes int
-}
-
-// flushed is what an upload needs to copy the tiny chunks of a group.
-type flushed struct {
-	// tiny has the objects of the tiny chunks.
-	tiny map[model.ChunkRef][]byte
-	// otherBytes is the size of the other chunks and their skip indexes.
-	otherBytes int
 }
 
 // bundleGroup identifies the skip indexes that share a bundle.
@@ -67,23 +59,19 @@ func (f *writeBuffer) add(g bundleGroup, ref model.ChunkRef, data []byte, limit 
 	return f.addLocked(g, ref, data, limit)
 }
 
-// addFlushed adds the skip index of a new chunk, and a copy of its object if it is tiny.
-func (f *writeBuffer) addFlushed(g bundleGroup, o *skipindex.ChunkIndex, data, object []byte) {
+// addTiny adds the skip index and the object of a new tiny chunk.
+func (f *writeBuffer) addTiny(g bundleGroup, ref model.ChunkRef, data, object []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.addLocked(g, o.Ref, data, math.MaxInt)
-	if f.flushed == nil {
-		f.flushed = map[bundleGroup]*flushed{}
+	f.addLocked(g, ref, data, math.MaxInt)
+	if f.tiny == nil {
+		f.tiny = map[bundleGroup]map[model.ChunkRef][]byte{}
 	}
-	if f.flushed[g] == nil {
-		f.flushed[g] = &flushed{tiny: map[model.ChunkRef][]byte{}}
+	if f.tiny[g] == nil {
+		f.tiny[g] = map[model.ChunkRef][]byte{}
 	}
-	if o.Tiny() {
-		f.flushed[g].tiny[o.Ref] = slices.Clone(object)
-		f.tinyBytes += len(object)
-	} else {
-		f.flushed[g].otherBytes += len(object) + len(data)
-	}
+	f.tiny[g][ref] = slices.Clone(object)
+	f.tinyBytes += len(object)
 }
 
 func (f *writeBuffer) addLocked(g bundleGroup, ref model.ChunkRef, data []byte, limit int) bool {
@@ -122,12 +110,12 @@ func (f *writeBuffer) full() bool {
 }
 
 // take returns the contents of the buffer and empties it.
-func (f *writeBuffer) take() (map[bundleGroup]map[model.ChunkRef][]byte, map[bundleGroup]*flushed) {
+func (f *writeBuffer) take() (groups, tiny map[bundleGroup]map[model.ChunkRef][]byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	groups, chunks := f.groups, f.flushed
-	f.groups, f.bytes, f.flushed, f.tinyBytes = nil, 0, nil, 0
-	return groups, chunks
+	groups, tiny = f.groups, f.tiny
+	f.groups, f.bytes, f.tiny, f.tinyBytes = nil, 0, nil, 0
+	return groups, tiny
 }
 
 // groupOf returns the group of a chunk's skip index.
@@ -168,7 +156,7 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 	}
 	var writers errgroup.Group // without a context: if one fails, the others are still tried
 	writers.SetLimit(bufferWriters)
-	groups, chunks := s.buffer.take()
+	groups, tiny := s.buffer.take()
 	write := func(of []bundleGroup, put func() error) {
 		writers.Go(func() error {
 			err := put()
@@ -181,10 +169,11 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 	alone, together := splitGroups(groups)
 	for _, g := range alone {
 		write([]bundleGroup{g}, func() error {
-			if err := s.copyFlushed(ctx, g, chunks[g], groups[g]); err != nil {
-				return err
+			err := s.writeGroup(ctx, g, groups[g])
+			if err == nil && len(tiny[g]) >= minCopiedAtFlush {
+				_ = s.writeCopies(ctx, tiny[g], 0) // After a failure, the bundler copies the chunks.
 			}
-			return s.writeGroup(ctx, g, groups[g])
+			return err
 		})
 	}
 	for _, small := range together {
@@ -195,12 +184,12 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 
 // writeGroup uploads the skip indexes of a group, in one or more bundles.
 func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte) error {
-	return s.writeGroupBy(ctx, g, objects, 0, s.upload)
+	return s.writeGroupBy(ctx, g, objects, s.upload)
 }
 
-// writeGroupBy is writeGroup with a generation, and the function that stores a bundle.
+// writeGroupBy is writeGroup with the function that stores a bundle.
 func (s *Store) writeGroupBy(
-	ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte, generation int,
+	ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte,
 	upload func(ctx context.Context, to objstore.Bucket, key string, data []byte) error,
 ) error {
 	refs := make([]model.ChunkRef, 0, len(objects))
@@ -208,7 +197,7 @@ func (s *Store) writeGroupBy(
 		refs = append(refs, ref)
 	}
 	slices.SortFunc(refs, skipindex.CompareBundled)
-	state := newState(BundleVersions, generation)
+	state := newState(BundleVersions, 0)
 	w, part := skipindex.BundleWriter{Tenant: g.tenant}, 0
 	write := func() error {
 		data, layout := w.Bytes()
