@@ -123,6 +123,7 @@ func (a *App) serveMembers() {
 // serveNotifications registers the handlers for the notifications that all members get.
 func (a *App) serveNotifications() {
 	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
+	callCopiesDropped.Serve(a.rpcServer, a.onCopiesDropped)
 	callStateHome.Serve(a.rpcServer, a.answerStateHome)
 	callIndexChanged.Serve(a.rpcServer, a.onIndexChanged)
 }

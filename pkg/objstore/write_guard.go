@@ -20,6 +20,18 @@ func WithReadOnly(ctx context.Context, reasons map[Bucket]error) context.Context
 	return context.WithValue(ctx, readOnlyKey{}, reasons)
 }
 
+// IsReadOnly reports whether WithReadOnly has made a bucket read-only for a context.
+func IsReadOnly(ctx context.Context, b Bucket) bool {
+	reasons, _ := ctx.Value(readOnlyKey{}).(map[Bucket]error)
+	return reasons[b] != nil
+}
+
+// readOnlyError is an ErrReadOnly with the text of its reason.
+type readOnlyError struct{ error }
+
+// Unwrap returns ErrReadOnly and the reason.
+func (e readOnlyError) Unwrap() []error { return []error{ErrReadOnly, e.error} }
+
 // Guarded returns a bucket whose Put, Create and Delete comply with WithWriteGuard and WithReadOnly.
 func Guarded(b Bucket) Bucket { return &guarded{Bucket: b} }
 
@@ -55,7 +67,7 @@ func (g *guarded) Delete(ctx context.Context, key string) error {
 func (g *guarded) checkWrite(ctx context.Context, key string) error {
 	reasons, _ := ctx.Value(readOnlyKey{}).(map[Bucket]error)
 	if err := reasons[g]; err != nil {
-		return fmt.Errorf("cannot change object %s: %w", key, err)
+		return fmt.Errorf("cannot change object %s: %w", key, readOnlyError{err})
 	}
 	check, ok := ctx.Value(writeGuardKey{}).(func() error)
 	if !ok {

@@ -68,7 +68,7 @@ func (p *pass) buildTable(ctx context.Context, t *pastTable, n need) error {
 			if err != nil {
 				return err
 			}
-			return j.build(ctx, plan.unbuilt[n], n)
+			return j.optional(j.build(ctx, plan.unbuilt[n], n))
 		})
 	}
 	return group.Wait()

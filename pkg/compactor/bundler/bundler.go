@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/compactor"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/skipstore"
 )
@@ -36,6 +37,8 @@ type Bundler struct {
 	// ReadTiny reads a tiny chunk, and Copies stores and merges their copies. With a Copies of nil, all are removed.
 	ReadTiny func(ctx context.Context, name schema.ChunkName) ([]byte, error)
 	Copies   *skipstore.Store
+	// CopiesDropped is called when the copies of missing chunks have left the bucket. It may be nil.
+	CopiesDropped func(ctx context.Context)
 	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables, and the
 	// copies of removed chunks.
 	PerPass int
@@ -62,7 +65,7 @@ type Bundler struct {
 	left   leftCounts
 	// changed is set when the index of a past day has changed.
 	changed atomic.Bool
-	// openChanged is the same for the days that are not past. removeOpenAt is when their replaced bundles may be
+	// openChanged is the same for the days that are not past. removeOpenAt is when the next replaced bundle may be
 	// removed; zero if there are none.
 	openChanged  atomic.Bool
 	removeOpenAt time.Time
@@ -76,6 +79,13 @@ type Bundler struct {
 	awaitsCopies map[string]string
 	// purged has the keys of the notes that the tables would get in which purgeCopies has left nothing to do.
 	purged map[string]bool
+	// probed has the tenants whose copies were checked since probesBegan. allProbed is set if none is left.
+	probed      map[tenantBucket]bool
+	probesBegan time.Time
+	allProbed   bool
+	// lacksLock has the buckets whose locks the last pass lacked.
+	lacksLock map[objstore.Bucket]bool
+	refused   refusals
 }
 
 const (
@@ -106,6 +116,8 @@ func (s *Bundler) Register(r prometheus.Registerer) {
 	s.builds = semaphore.NewWeighted(buildsAtOnce)
 	s.backlog = compactor.NewBacklog("skip_indexes", s.Now, r)
 	s.metrics = newMetrics(r, s.backlog, s.Left)
+	s.lacksLock = map[objstore.Bucket]bool{}
+	s.refused.at = map[objstore.Bucket]map[string]time.Time{}
 	s.openChanged.Store(true)
 }
 
@@ -149,7 +161,11 @@ func (p *pass) outOfTime() bool { return p.PassTime > 0 && p.Now().Sub(p.began) 
 // Pass builds missing skip indexes of some chunks, and merges bundles, those of the newest days first. The failure of
 // one table does not stop the others.
 func (s *Bundler) Pass(ctx context.Context) error {
-	return errors.Join(s.mergeOpenDays(ctx, s.Now()), s.passOverPastDays(ctx))
+	if s.regainsBucket(ctx) {
+		s.changed.Store(true)
+		s.openChanged.Store(true)
+	}
+	return errors.Join(s.dropCopiesOfMissingChunks(ctx), s.mergeOpenDays(ctx, s.Now()), s.passOverPastDays(ctx))
 }
 
 func (s *Bundler) passOverPastDays(ctx context.Context) error {
@@ -165,11 +181,17 @@ func (s *Bundler) passOverPastDays(ctx context.Context) error {
 	p := &pass{Bundler: s, inventory: found, began: s.Now(), next: now.Add(idle)}
 	p.workers, p.builders = newWorkers(s), newBuilders(s)
 	p.room.Store(int64(s.PerPass))
-	if s.PerPass > 0 {
-		err = p.tables(ctx)
-	} else {
-		err = p.purgeCopies(ctx)
+	var onlyPurged []*pastTable
+	isReadOnly, open := p.findReadOnly(ctx), p.open
+	p.open = nil
+	for _, t := range open {
+		if s.PerPass == 0 || isReadOnly(t) {
+			onlyPurged = append(onlyPurged, t)
+		} else {
+			p.open = append(p.open, t)
+		}
 	}
+	err = errors.Join(p.tables(ctx), p.purgeCopies(ctx, onlyPurged))
 	if err = errors.Join(err, p.removeReleased(ctx)); err != nil || s.backlog.Len() > 0 {
 		return err
 	}

@@ -73,7 +73,7 @@ func (j *job) readCopied(ctx context.Context, refs []model.ChunkRef) (*copiedChu
 // mergeCopies merges the small bundles of copies by size tiers, and drops the rows of removed chunks. Unlike skip
 // indexes these do not wait for a quiet index, so retention erases them within about an hour. purgeAt is when the first
 // bundle that still has such rows is old enough; zero if there is none.
-func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks) (purgeAt time.Time, err error) {
+func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks, ratio int64) (purgeAt time.Time, err error) {
 	var rewritten, small []*candidate
 	for _, b := range copied.bundles {
 		// A member uploads its index file after its bundle. A bundle of the compactor had only known chunks.
@@ -87,15 +87,24 @@ func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks) (purgeAt ti
 			small = append(small, b)
 		}
 	}
-	sources := addTiers(slices.Clone(rewritten), small)
+	sources := addTiers(slices.Clone(rewritten), small, ratio)
 	slices.SortStableFunc(sources, func(x, y *candidate) int { return cmp.Compare(x.Last, y.Last) })
 	for len(sources) > 0 && err == nil {
 		n := 1
 		for size := sources[0].Size; n < len(sources) && size+sources[n].Size <= skipstore.FullCopies; n++ {
 			size += sources[n].Size
 		}
-		if n > 1 || slices.Contains(rewritten, sources[0]) {
-			err = j.replaceCopies(ctx, copied, sources[:n])
+		// The tiers must hold for each new bundle, or a large one would be written again with each small one.
+		var must, may []*candidate
+		for _, b := range sources[:n] {
+			if slices.Contains(rewritten, b) {
+				must = append(must, b)
+			} else {
+				may = append(may, b)
+			}
+		}
+		if merged := addTiers(must, may, ratio); len(merged) > 0 {
+			err = j.replaceCopies(ctx, copied, merged)
 		}
 		sources = sources[n:]
 	}
@@ -118,7 +127,10 @@ func (j *job) replaceCopies(ctx context.Context, copied *copiedChunks, sources [
 		return copied.ownerOf(ref) == sources[source]
 	})
 	if err != nil {
-		return err
+		if erases := slices.ContainsFunc(sources, func(b *candidate) bool { return b.dead > 0 }); erases {
+			return err
+		}
+		return j.optional(err)
 	}
 	copied.damaged = copied.damaged || unread > 0
 	j.copies = slices.DeleteFunc(j.copies, func(b skipstore.ListedBundle) bool { return slices.Contains(listed, b) })
@@ -126,21 +138,23 @@ func (j *job) replaceCopies(ctx context.Context, copied *copiedChunks, sources [
 	return nil
 }
 
-// purgeCopies drops the copies of removed chunks in a pass that builds nothing.
-func (p *pass) purgeCopies(ctx context.Context) error {
+// purgeCopies drops the copies of removed chunks from tables in which the pass builds nothing. Unless PerPass is 0, it
+// also erases their skip indexes.
+func (p *pass) purgeCopies(ctx context.Context, tables []*pastTable) error {
 	var errs []error
 	before := p.purged
 	p.purged = map[string]bool{}
-	for _, t := range p.open {
+	for _, t := range tables {
 		switch note := t.noteKey(t.hash); {
-		case before[note] || !slices.ContainsFunc(t.bundles, skipstore.ListedBundle.HasCopies):
+		case before[note] || len(t.bundles) == 0,
+			p.PerPass == 0 && !slices.ContainsFunc(t.bundles, skipstore.ListedBundle.HasCopies):
 			p.purged[note] = true
 		case p.outOfTime():
 			p.wake(p.began)
 		default:
 			again, err := p.purgeTable(ctx, t)
 			if err != nil {
-				errs = append(errs, fmt.Errorf("cannot erase the copies of removed chunks of %s: %w", t.Name, err))
+				errs = append(errs, fmt.Errorf("cannot erase what is left of removed chunks of %s: %w", t.Name, err))
 			}
 			p.purged[note] = err == nil && again.IsZero()
 			p.wake(again)
@@ -149,14 +163,14 @@ func (p *pass) purgeCopies(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// purgeTable is mergeCopies for all tenants of a table.
+// purgeTable is purgeCopies for one table.
 func (p *pass) purgeTable(ctx context.Context, t *pastTable) (purgeAt time.Time, err error) {
 	if err := cmp.Or(t.unread, os.MkdirAll(p.Bucket.Dir, 0o777)); err != nil {
 		return purgeAt, err
 	}
 	jobs, err := p.jobsOf(ctx, t)
 	for _, j := range jobs {
-		if len(j.copies) > 0 {
+		if len(j.copies) > 0 || p.PerPass > 0 {
 			at, failure := j.purge(ctx)
 			purgeAt, err = earlier(purgeAt, at), errors.Join(err, failure)
 		}
@@ -173,7 +187,11 @@ func (j *job) purge(ctx context.Context) (purgeAt time.Time, err error) {
 	if err != nil {
 		return purgeAt, err
 	}
-	return j.mergeCopies(ctx, copied)
+	if purgeAt, err = j.mergeCopies(ctx, copied, tierRatio); err != nil || j.PerPass == 0 {
+		return purgeAt, err
+	}
+	again, err := j.eraseSkipIndexes(ctx, refs)
+	return earlier(purgeAt, again), err
 }
 
 // uncopied is a tiny chunk without a row in a bundle of copies.
@@ -293,7 +311,7 @@ func (j *job) copyTiny(ctx context.Context, copied *copiedChunks, bundles []skip
 		}
 		missing = missing[n:]
 	}
-	return err
+	return j.optional(err)
 }
 
 // copyChunks reads some chunks and writes their copies. An unreadable chunk gets a row without a copy.

@@ -3,6 +3,7 @@ package bundler
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -163,7 +164,7 @@ func TestStoredChunksAreCopiedOnce(t *testing.T) {
 			d.requests = nil
 			d.restart()
 			d.passes(2)
-			require.Empty(t, d.requests)
+			require.Equal(t, []string{"get " + key}, d.requests, "a start only probes the oldest copies")
 			require.NoError(t, d.Delete(t.Context(), key)) // as an earlier release does
 		}
 	})
@@ -202,5 +203,78 @@ func TestTodaysChunksAreCopied(t *testing.T) {
 		require.LessOrEqual(t, len(keys), fewBundles+1)
 		require.Greater(t, len(refs), 150-2*minCopied)
 		require.Len(t, refs, int(d.read.Load()))
+	})
+}
+
+func TestReplacedBundlesGoAfterOneGracePeriod(t *testing.T) {
+	for _, daysAgo := range []int64{0, 2} {
+		inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
+			d.day = schema.Day(time.Now().UnixMilli()) - daysAgo
+			d.upload("acme", 1)
+			d.bundler.Copies = nil
+			first := d.list(skipstore.BundlePrefix)[0].Key
+			var replacedAt time.Time
+			for range 20 {
+				d.upload("acme", 1)
+				d.bundler.Changed(d.day)
+				began := time.Now()
+				require.NoError(t, d.bundler.Pass(t.Context()))
+				if replacedAt.IsZero() && d.count(putBundle) > 0 {
+					replacedAt = time.Now()
+				}
+				due := !replacedAt.IsZero() && began.Sub(replacedAt) > skipstore.BundleGrace
+				require.Equal(t, due, len(d.list(first)) == 0, "after %s", began.Sub(replacedAt))
+				time.Sleep(time.Minute)
+			}
+		})
+	}
+}
+
+func TestUploadsDoNotRewriteTheDay(t *testing.T) {
+	inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
+		d.day = schema.Day(time.Now().UnixMilli())
+		sizes := map[string]int64{}
+		for range 40 {
+			d.flush(minCopied)
+			d.passes(1)
+			for _, o := range d.list(skipstore.BundlePrefix) {
+				sizes[o.Key] = o.Size
+			}
+		}
+		d.passes(2)
+		var written, stored int64
+		for _, size := range sizes {
+			written += size
+		}
+		for _, o := range d.list(skipstore.BundlePrefix) {
+			stored += o.Size
+		}
+		require.Less(t, written, 7*stored)
+	})
+}
+
+func TestLargeCopiesAreNotRewrittenForSmallOnes(t *testing.T) {
+	inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
+		d.passes(1) // No probe follows, so the chunks need not exist.
+		random, line := rand.NewChaCha8([32]byte{}), make([]byte, skipstore.FullCopies/50)
+		for _, chunks := range []int{30, 30, 1} { // The first two bundles do not fit into one.
+			d.upload("acme", chunks)
+			objects := map[model.ChunkRef][]byte{}
+			for _, ref := range d.refs["acme"][d.made-chunks:] {
+				_, _ = random.Read(line)
+				b := chunk.NewBuilder(chunk.Version3)
+				require.NoError(t, b.Append(ref.From*1e6, line, nil))
+				c := b.Chunk()
+				c.Labels, c.Tenant = labels.FromStrings("app", "a"), "acme"
+				object, _, err := chunk.Marshal(c, chunk.Options{Encoding: compress.None})
+				require.NoError(t, err)
+				objects[ref] = object
+			}
+			require.NoError(t, d.store.SkipIndexes().CopyStored(t.Context(), objects))
+		}
+		before, _ := d.copied()
+		d.passes(1)
+		after, _ := d.copied()
+		require.Equal(t, before, after)
 	})
 }

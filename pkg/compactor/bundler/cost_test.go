@@ -33,6 +33,8 @@ type slowBucket struct {
 	requests []string
 	running  int
 	peak     int
+	// fail returns the error of a write or of Stat. It may be nil.
+	fail func(request string) error
 }
 
 func (b *slowBucket) record(request string) {
@@ -53,7 +55,33 @@ func (b *slowBucket) GetRange(ctx context.Context, key string, offset, length in
 
 func (b *slowBucket) Put(ctx context.Context, key string, body []byte) error {
 	b.record("put " + key)
+	if err := b.failure("put " + key); err != nil {
+		return err
+	}
 	return b.Bucket.Put(ctx, key, body)
+}
+
+func (b *slowBucket) failure(request string) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.fail == nil {
+		return nil
+	}
+	return b.fail(request)
+}
+
+func (b *slowBucket) Delete(ctx context.Context, key string) error {
+	if err := b.failure("delete " + key); err != nil {
+		return err
+	}
+	return b.Bucket.Delete(ctx, key)
+}
+
+func (b *slowBucket) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {
+	if err := b.failure("stat " + key); err != nil {
+		return objstore.ObjectInfo{}, err
+	}
+	return b.Bucket.Stat(ctx, key)
 }
 
 func (b *slowBucket) count(text string) (n int) {

@@ -32,7 +32,12 @@
 // # Copies
 //
 // A job also merges the bundles with the copies of tiny chunks, and removes their sources at once. After all builds,
-// the leader copies the tiny chunks that members have left out (copies.go).
+// the leader copies the tiny chunks that members have left out (copies.go). Twice a day it drops the copies of chunks
+// that were removed from outside (missing_chunks.go).
+//
+// # Read-only buckets
+//
+// A refused write fails a pass only if it would have erased something (refused_writes.go).
 //
 // # Falling behind
 //

@@ -47,6 +47,8 @@ type outcome struct {
 	state uint64
 	// replaced has the time from which each other bundle may be removed, by its ID.
 	replaced map[string]time.Time
+	// onlyIndexed has the IDs of the bundles whose chunks are all in the index.
+	onlyIndexed map[string]bool
 	// purgeAt is when the skip indexes or copies of removed chunks are due to go. It is zero if there are none.
 	purgeAt time.Time
 	// lacksCopies is set if tiny chunks wait to be copied.
@@ -105,11 +107,14 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	purgeCopiesAt, err := j.mergeCopies(ctx, copied)
+	purgeCopiesAt, err := j.mergeCopies(ctx, copied, tierRatio)
 	if err != nil || j.unbuilt != (counts{}) || copied.damaged {
 		return nil, err
 	}
 	written, all, err := j.merge(ctx, plan.tasks)
+	if !plan.erases {
+		err = j.optional(err)
+	}
 	if !all || err != nil {
 		return nil, err
 	}
@@ -129,6 +134,7 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 	return &outcome{
 		state:       j.stateOf(bundles, plan.replaced),
 		replaced:    plan.replaced,
+		onlyIndexed: plan.onlyIndexed,
 		purgeAt:     earlier(plan.purgeAt, purgeCopiesAt),
 		lacksCopies: len(j.findUncopied(copied, plan.surveyed)) > 0,
 	}, nil

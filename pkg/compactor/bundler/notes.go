@@ -64,7 +64,11 @@ func (s *Bundler) readNotes(ctx context.Context, tables []*pastTable) error {
 			return nil
 		})
 		for _, key := range stale {
-			err = errors.Join(err, b.Delete(ctx, key))
+			failure := b.Delete(ctx, key)
+			if isRefused(failure) {
+				break
+			}
+			err = errors.Join(err, failure)
 		}
 		if err != nil {
 			return fmt.Errorf("cannot read the notes on merged tables: %w", err)
@@ -103,7 +107,7 @@ func (t *pastTable) noteTenants(ctx context.Context, outcomes map[string]*outcom
 	}
 	body, err := json.Marshal(note)
 	if err == nil {
-		err = t.index.Put(ctx, t.tenantsKey(), body)
+		err = unlessRefused(t.index.Put(ctx, t.tenantsKey(), body))
 	}
 	if err != nil {
 		return fmt.Errorf("cannot write the note on its tenants: %w", err)

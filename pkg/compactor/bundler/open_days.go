@@ -23,6 +23,10 @@ import (
 // fewBundles is the number of a tenant's bundles of an open day that are not worth a merge.
 const fewBundles = 4
 
+// openCopiesRatio is tierRatio for the copies of an open day. Each merge compresses them again, so it must at least
+// double a bundle.
+const openCopiesRatio = 1
+
 // openDay identifies the bundles of a tenant and an open day.
 type openDay struct {
 	bucket objstore.Bucket
@@ -53,7 +57,7 @@ func (s *Bundler) mergeOpenDays(ctx context.Context, now time.Time) error {
 	}
 	_ = group.Wait() // The functions return nil.
 	for _, at := range next {
-		s.removeOpenAt = later(s.removeOpenAt, at)
+		s.removeOpenAt = earlier(s.removeOpenAt, at)
 	}
 
 	if err = errors.Join(append(errs, err)...); err != nil {
@@ -63,42 +67,60 @@ func (s *Bundler) mergeOpenDays(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// openJobs returns a job for each tenant and open day with many bundles.
-func (p *pass) openJobs(ctx context.Context) (jobs []*job, err error) {
-	past, byDay := pastDays(p.began), map[openDay]*job{}
-	for _, bucket := range p.chunkBuckets() {
+// eachBundle calls fn with each bundle that is in the bucket and the table of its day, and with the name of that
+// bucket's object store. It leaves out shared objects.
+func (s *Bundler) eachBundle(
+	ctx context.Context, fn func(in objstore.Bucket, store string, b *skipstore.ListedBundle),
+) error {
+	for _, bucket := range s.chunkBuckets() {
 		err := bucket.List(ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
 			name, ok := skipstore.ParseBundleKey(o.Key)
 			first, last := name.Days()
-			if !ok || first != last || first <= past.Through || name.Tenant == skipstore.SharedTenant {
+			if !ok || first != last || name.Tenant == skipstore.SharedTenant {
 				return nil
 			}
-			period := &p.Bucket.Periods[p.Bucket.Periods.At(first*schema.MillisPerDay)]
-			if p.Bucket.Chunks[period.ObjectStore].Bucket != bucket || name.Table != period.Table(first) {
-				return nil
+			period := &s.Bucket.Periods[s.Bucket.Periods.At(first*schema.MillisPerDay)]
+			if s.Bucket.Chunks[period.ObjectStore].Bucket == bucket && name.Table == period.Table(first) {
+				b := skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime}
+				fn(bucket, period.ObjectStore, &b)
 			}
-			day := openDay{bucket, name.Tenant, name.Table}
-			if byDay[day] == nil {
-				t := &pastTable{Table: fsck.Table{Name: name.Table}, chunks: bucket, store: period.ObjectStore}
-				byDay[day] = &job{pass: p, t: t, tenant: name.Tenant}
-			}
-			byDay[day].add(&skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime})
 			return nil
 		})
 		if err != nil {
-			return nil, fmt.Errorf("cannot list bundles of skip indexes in %s: %w", bucket.Name(), err)
+			return fmt.Errorf("cannot list bundles of skip indexes in %s: %w", bucket.Name(), err)
 		}
 	}
+	return nil
+}
+
+// openJobs returns a job for each tenant and open day with many bundles.
+func (p *pass) openJobs(ctx context.Context) (jobs []*job, err error) {
+	past, byDay := pastDays(p.began), map[openDay]*job{}
+	err = p.eachBundle(ctx, func(in objstore.Bucket, store string, b *skipstore.ListedBundle) {
+		if schema.Day(b.First) <= past.Through {
+			return
+		}
+		day := openDay{in, b.Tenant, b.Table}
+		if byDay[day] == nil {
+			t := &pastTable{Table: fsck.Table{Name: b.Table}, chunks: in, store: store}
+			byDay[day] = &job{pass: p, t: t, tenant: b.Tenant}
+		}
+		byDay[day].add(b)
+	})
+	if err != nil {
+		return nil, err
+	}
+	isReadOnly := p.findReadOnly(ctx)
 	for _, j := range byDay {
-		if len(j.bundles) > fewBundles {
+		if len(j.bundles) > fewBundles && !isReadOnly(j.t) {
 			jobs = append(jobs, j)
 		}
 	}
 	return jobs, nil
 }
 
-// runOpen merges the bundles of an open day, and removes those that were replaced long enough ago. next is when all
-// other replaced bundles may be removed. It is zero if there are none.
+// runOpen merges the bundles of an open day, and removes those that were replaced long enough ago. next is when the
+// next replaced bundle may be removed. It is zero if there is none.
 func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
 	if j.outOfTime() {
 		j.openChanged.Store(true)
@@ -126,19 +148,19 @@ func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
 		if j.began.After(due) {
 			old = append(old, objectID{j.t.chunks, key})
 		} else {
-			next = later(next, due)
+			next = earlier(next, due)
 		}
 	}
-	if err := remove(ctx, old); err != nil {
+	if err := unlessRefused(remove(ctx, old)); err != nil {
 		return next, err
 	}
 	if len(j.bundles)-len(plan.replaced) > fewBundles {
 		written, _, err := j.merge(ctx, plan.tasks)
 		if len(written) > 0 {
-			next = j.Now().Add(skipstore.BundleGrace)
+			next = earlier(next, j.Now().Add(skipstore.BundleGrace))
 		}
 		if err != nil {
-			return next, err
+			return next, j.optional(err)
 		}
 	}
 	return next, j.copyOpen(ctx, plan)
@@ -148,7 +170,7 @@ func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
 func (j *job) copyOpen(ctx context.Context, plan *plan) error {
 	copied, err := j.readCopied(ctx, plan.refs)
 	if err == nil && len(j.copies) > fewBundles {
-		_, err = j.mergeCopies(ctx, copied)
+		_, err = j.mergeCopies(ctx, copied, openCopiesRatio)
 	}
 	if err == nil {
 		err = j.copyTiny(ctx, copied, plan.surveyed)

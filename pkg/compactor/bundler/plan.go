@@ -31,6 +31,12 @@ type plan struct {
 	tasks   []Task
 	// replaced has the bundles that own nothing, by ID, with the time from which they may be removed.
 	replaced map[string]time.Time
+	// onlyIndexed has the IDs of the bundles whose chunks are all in the index.
+	onlyIndexed map[string]bool
+	// erases is set if the tasks drop the skip indexes of removed chunks.
+	erases bool
+	// obsolete are the replaced bundles that have such skip indexes, except for sections of shared objects.
+	obsolete []*candidate
 	// purgeAt is when a bundle that stays is due to be rewritten without its removed chunks; zero if none has any.
 	purgeAt time.Time
 }
@@ -44,7 +50,7 @@ type candidate struct {
 	owned    int
 	shadowed int
 	dead     int
-	// shadowedAt is when the newest bundle was written that owns one of its rows.
+	// shadowedAt is the time since which other bundles have had all its shadowed rows.
 	shadowedAt time.Time
 }
 
@@ -56,12 +62,13 @@ func (c *candidate) isSmall() bool {
 
 // newPlan returns the plan for the tenant's chunks, which are sorted. directories are those of j.bundles.
 func (j *job) newPlan(refs []model.ChunkRef, directories []skipstore.Surveyed) *plan {
-	p := &plan{refs: refs, surveyed: directories, replaced: map[string]time.Time{}}
+	p := &plan{refs: refs, surveyed: directories, replaced: map[string]time.Time{}, onlyIndexed: map[string]bool{}}
 	var candidates, rewritten, small []*candidate
 	candidates, p.missing = assignOwners(refs, j.bundles, directories)
 	generation := 0
 	for _, c := range candidates {
 		generation = max(generation, c.generation)
+		p.onlyIndexed[c.ID()] = c.Keep != nil && c.dead == 0
 		// Queries do not find a bundle under another table, and find a section only with further requests.
 		misplaced := c.Table != j.t.Name || c.Shared != ""
 		purgeAt := later(j.changed.Add(quiet), c.ModTime.Add(unnamed))
@@ -76,13 +83,17 @@ func (j *job) newPlan(refs []model.ChunkRef, directories []skipstore.Surveyed) *
 			small = append(small, c)
 		}
 	}
-	rewritten = addTiers(rewritten, small)
+	rewritten = addTiers(rewritten, small, tierRatio)
 	p.tasks = j.tasksOf(rewritten, generation+1)
 	merged := make(map[*candidate]bool, len(rewritten))
 	for _, c := range rewritten {
 		merged[c] = true
+		p.erases = p.erases || c.dead > 0
 	}
 	for _, c := range candidates {
+		if c.owned == 0 && c.dead > 0 && c.Shared == "" {
+			p.obsolete = append(p.obsolete, c)
+		}
 		if c.owned > 0 && c.dead > 0 && !merged[c] {
 			p.purgeAt = later(p.purgeAt, later(j.changed.Add(quiet), c.ModTime.Add(unnamed)))
 		}
@@ -104,6 +115,9 @@ func assignOwners(
 		return cmp.Or(y.generation-x.generation, cmp.Compare(y.Size, x.Size), strings.Compare(x.State, y.State))
 	})
 	owners := make([]*candidate, len(refs))
+	// oldest has the oldest bundle so far with each chunk. Counting from the owner would restart the grace period of a
+	// replaced bundle whenever its replacement is merged.
+	oldest := make([]*candidate, len(refs))
 	for _, c := range candidates {
 		if directoryOf[c] == nil {
 			continue
@@ -115,9 +129,12 @@ func assignOwners(
 				c.dead++
 			case owners[i] != nil:
 				c.shadowed++
-				c.shadowedAt = later(c.shadowedAt, owners[i].ModTime)
+				c.shadowedAt = later(c.shadowedAt, oldest[i].ModTime)
+				if c.ModTime.Before(oldest[i].ModTime) {
+					oldest[i] = c
+				}
 			default:
-				owners[i] = c
+				owners[i], oldest[i] = c, c
 				c.owned++
 				c.Keep[row/8] |= 1 << (row % 8)
 			}
@@ -132,15 +149,15 @@ func assignOwners(
 }
 
 // addTiers adds to the bundles that must be rewritten the smallest of the small ones, up to the largest one for which
-// tierRatio holds.
-func addTiers(rewritten, small []*candidate) []*candidate {
+// a ratio such as tierRatio holds.
+func addTiers(rewritten, small []*candidate, ratio int64) []*candidate {
 	sum, take := int64(0), 0
 	for _, c := range rewritten {
 		sum += c.Size
 	}
 	slices.SortStableFunc(small, func(x, y *candidate) int { return cmp.Compare(x.Size, y.Size) })
 	for i, c := range small {
-		if c.Size <= tierRatio*sum {
+		if c.Size <= ratio*sum {
 			take = i + 1
 		}
 		sum += c.Size

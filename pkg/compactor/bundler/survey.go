@@ -57,6 +57,8 @@ type storedObject struct {
 	modTime time.Time
 	// claims is the number of tables that may need the object. Only bundles of old versions have several.
 	claims int
+	// redundant is set if other bundles have all its skip indexes, so that its removal erases nothing.
+	redundant bool
 }
 
 // survey lists the tables of past days and their bundles. It removes outdated notes.
@@ -75,7 +77,7 @@ func (s *Bundler) survey(ctx context.Context, now time.Time) (*inventory, error)
 		for _, t := range tables {
 			if t.noted && t.hash != t.notedBundles {
 				t.noted, again = false, true
-				err = errors.Join(err, t.index.Delete(ctx, t.noteKey(t.notedBundles)))
+				err = errors.Join(err, unlessRefused(t.index.Delete(ctx, t.noteKey(t.notedBundles))))
 			}
 			if !t.noted {
 				found.open = append(found.open, t)
@@ -160,7 +162,7 @@ func (s *Bundler) listBundles(
 				return nil
 			}
 			b := skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime}
-			stored, noted := storedObject{modTime: o.ModTime}, false
+			stored, noted := storedObject{modTime: o.ModTime, redundant: o.Key == writeTestKey}, false
 			i := sort.Search(len(tables), func(i int) bool { return tables[i].Day >= first })
 			for ; ok && i < len(tables) && tables[i].Day <= last; i++ {
 				if t := tables[i]; t.chunks == bucket {
@@ -193,30 +195,45 @@ func (s *Bundler) chunkBuckets() (out []objstore.Bucket) {
 	return out
 }
 
-// removeReleased removes the objects that no table needs. An object that is young is kept, because an index file may
-// follow that has its chunks.
+// removeReleased removes the objects that no table needs. A young object with unknown chunks is kept, because an index
+// file may follow that has them.
 func (p *pass) removeReleased(ctx context.Context) error {
-	var old []objectID
+	var redundant, erased []objectID
 	for id, o := range p.objects {
 		switch due := o.modTime.Add(unnamed); {
 		case o.claims > 0:
+		case o.redundant:
+			redundant = append(redundant, id)
 		case p.began.After(due):
-			old = append(old, id)
-			p.wake(p.began) // The next pass can write the note on its table.
+			erased = append(erased, id)
 		default:
 			p.wake(due)
 		}
 	}
-	return remove(ctx, old)
+	var errs []error
+	for _, bucket := range p.chunkBuckets() {
+		errs = append(errs, p.removeIn(ctx, bucket, erased), unlessRefused(p.removeIn(ctx, bucket, redundant)))
+	}
+	return errors.Join(errs...)
+}
+
+// removeIn removes those of the objects that are in a bucket.
+func (p *pass) removeIn(ctx context.Context, bucket objstore.Bucket, objects []objectID) error {
+	objects = slices.DeleteFunc(slices.Clone(objects), func(o objectID) bool { return o.bucket != bucket })
+	err := remove(ctx, objects)
+	if err == nil && len(objects) > 0 {
+		p.wake(p.began) // The next pass can write the notes on their tables.
+	}
+	return err
 }
 
 // removeSingle removes skip indexes outside of bundles, which only old versions wrote and read, some thousands in a
-// pass. It reports whether there were any.
+// pass. It reports whether it has removed any.
 func (s *Bundler) removeSingle(ctx context.Context) (some bool, err error) {
 	const most = 10_000
 	errEnough := errors.New("enough for this pass")
-	var single []objectID
 	for _, bucket := range s.chunkBuckets() {
+		var single []objectID
 		err := bucket.List(ctx, skipstore.SinglePrefix, func(o objstore.ObjectInfo) error {
 			if len(single) == most {
 				return errEnough
@@ -229,9 +246,14 @@ func (s *Bundler) removeSingle(ctx context.Context) (some bool, err error) {
 		if err != nil && !errors.Is(err, errEnough) {
 			return false, fmt.Errorf("cannot list skip indexes in %s: %w", bucket.Name(), err)
 		}
+		if err := remove(ctx, single); err == nil {
+			s.metrics.pruned.Add(float64(len(single)))
+			some = some || len(single) > 0
+		} else if !isRefused(err) {
+			return some, err
+		}
 	}
-	s.metrics.pruned.Add(float64(len(single)))
-	return len(single) > 0, remove(ctx, single)
+	return some, nil
 }
 
 // remove removes objects concurrently.

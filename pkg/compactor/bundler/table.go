@@ -72,7 +72,7 @@ func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
 	if err == nil && finished && p.lacksCopies(t) {
 		p.awaitsCopies[t.Name] = t.noteKey(t.hash)
 	} else if err == nil && finished {
-		if err = t.index.Put(ctx, t.noteKey(t.hash), []byte(noteBody)); err != nil {
+		if err = unlessRefused(t.index.Put(ctx, t.noteKey(t.hash), []byte(noteBody))); err != nil {
 			err = fmt.Errorf("cannot note that it has all skip indexes: %w", err)
 		}
 	}
@@ -86,7 +86,7 @@ func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
 // the table needs no further work, apart from copies.
 func (p *pass) release(t *pastTable, jobs []*job, outcomes map[string]*outcome) (finished bool) {
 	finished = len(outcomes) == len(jobs)
-	needed := map[string]bool{}
+	needed, onlyIndexed := map[string]bool{}, map[string]bool{}
 	for _, j := range jobs {
 		o := outcomes[j.tenant]
 		if o == nil {
@@ -98,9 +98,13 @@ func (p *pass) release(t *pastTable, jobs []*job, outcomes map[string]*outcome) 
 			needed[j.copies[i].Key()] = true
 		}
 		for i := range j.bundles {
+			key := j.bundles[i].ObjectKey()
+			if soFar, seen := onlyIndexed[key]; soFar || !seen { // A shared object has several bundles.
+				onlyIndexed[key] = o.onlyIndexed[j.bundles[i].ID()]
+			}
 			due, replaced := o.replaced[j.bundles[i].ID()]
 			if !replaced || !p.began.After(due) {
-				needed[j.bundles[i].ObjectKey()] = true
+				needed[key] = true
 				p.wake(due)
 			}
 		}
@@ -113,6 +117,7 @@ func (p *pass) release(t *pastTable, jobs []*job, outcomes map[string]*outcome) 
 				p.wake(p.began) // The next pass can write the note on the table.
 			} else if o := p.objects[objectID{t.chunks, key}]; o != nil {
 				o.claims--
+				o.redundant = onlyIndexed[key]
 			}
 		}
 	}

@@ -35,6 +35,9 @@ func (n BundleName) fitsCopies(size int64) bool {
 	return n.HasCopies() && n.Middle.From == 0 && n.Middle.To > 0 && int64(n.Middle.To) <= size && size <= maxCopies
 }
 
+// OnlyDirectory reports whether no row of a bundle of copies has a copy.
+func (b *ListedBundle) OnlyDirectory() bool { return int64(b.Middle.To) == b.Size }
+
 // ReadCopies returns a whole bundle of copies and its directory, which is nil if the bundle is missing or damaged.
 func (b *ListedBundle) ReadCopies(ctx context.Context, in objstore.Bucket) ([]byte, *copies.Directory, error) {
 	return b.readCopies(ctx, in, int(b.Size))
@@ -124,4 +127,30 @@ func (s *Store) MergeCopies(
 		}
 	}
 	return written, nil
+}
+
+// DropCopies replaces a bundle of copies by one in which the rows of some chunks have no copy. The old bundle goes
+// first, so that a bucket which refuses its removal does not get a new one with each attempt.
+func (s *Store) DropCopies(
+	ctx context.Context, in objstore.Bucket, b *ListedBundle, dropped map[model.ChunkRef]bool,
+) error {
+	data, directory, err := b.ReadCopies(ctx, in)
+	if err == nil {
+		err = in.Delete(ctx, b.Key())
+	}
+	if err != nil || directory == nil {
+		return err
+	}
+	w := copies.Writer{Tenant: b.Tenant}
+	damage := directory.ReadAll(data, func(number int, c copies.Copy) {
+		ref := directory.Rows[number].ChunkRef
+		if dropped[ref] {
+			c = nil
+		}
+		w.Add(ref, c)
+	})
+	if damage == nil {
+		_, _ = s.putCopies(ctx, b.group(in), &w, 1) // Without it, the bundler copies the remaining chunks again.
+	}
+	return objstore.Sync(ctx, in)
 }

@@ -122,8 +122,7 @@ func (s *Store) copiesAt(ctx context.Context, g bundleGroup, from int64) (out []
 	s.bundles.mu.Lock()
 	defer s.bundles.mu.Unlock()
 	for _, b := range l.copies {
-		onlyDirectory := int64(b.Middle.To) == b.Size
-		if b.First <= from && from <= b.Last && !onlyDirectory && !b.damaged.Load() {
+		if b.First <= from && from <= b.Last && !b.OnlyDirectory() && !b.damaged.Load() {
 			out = append(out, b)
 		}
 	}

@@ -70,7 +70,7 @@ func (s *Store) unreadCopies(w *wantedBundles) (out []*bundleInfo) {
 		for _, b := range l.copies {
 			from := sort.Search(len(day), func(i int) bool { return day[i].From >= b.First })
 			spansMany := from+manyCopies <= len(day) && day[from+manyCopies-1].From <= b.Last
-			if spansMany && int64(b.Middle.To) < b.Size && b.downloads.Load() == 0 {
+			if spansMany && !b.OnlyDirectory() && b.downloads.Load() == 0 {
 				out = append(out, b)
 			}
 		}

@@ -116,3 +116,30 @@ func TestManyWaitingChunksReadCopiesAhead(t *testing.T) {
 		})
 	}
 }
+
+func TestDroppedCopiesLeaveTheCache(t *testing.T) {
+	for name, learn := range map[string]func(*skipstore.Store){
+		"announced":     (*skipstore.Store).ForgetCopies,
+		"not announced": func(*skipstore.Store) { time.Sleep(12 * time.Hour) },
+	} {
+		d := newFlushed(t, true, runsOf("job", 32, 2, 0))
+		leader := d.store.SkipIndexes()
+		synctest.Test(t, func(t *testing.T) {
+			d.open()
+			s := d.store.SkipIndexes()
+			hasCopy := func(i int) (found bool) {
+				for range 3 { // The first chunk is not worth the download.
+					found = s.CachedCopy(nil, &d.refs[i], nil) != nil ||
+						s.FetchCopy(t.Context(), &d.refs[i], nil, func() bool { return true }) != nil
+				}
+				return found
+			}
+			require.True(t, hasCopy(0))
+			dropped := map[model.ChunkRef]bool{d.refs[0]: true}
+			require.NoError(t, leader.DropCopies(t.Context(), d.Bucket, &d.stored().bundles[0], dropped))
+			learn(s)
+			require.False(t, hasCopy(0), name)
+			require.True(t, hasCopy(1), name)
+		})
+	}
+}

@@ -3,6 +3,8 @@ package skipstore
 import (
 	"hash/maphash"
 	"math/bits"
+	"sync/atomic"
+	"time"
 
 	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
@@ -16,13 +18,16 @@ import (
 type mmapCache struct {
 	seed maphash.Seed
 	ring *mapped.Ring
+	// created and the number of calls of ForgetCopies make up the epoch of copies.
+	created   time.Time
+	forgotten atomic.Uint64
 	// The mutex of the ring guards places.
 	places hashTables
 }
 
 // newMmapCache returns an empty cache.
 func newMmapCache(room mapped.Config) *mmapCache {
-	s := &mmapCache{seed: maphash.MakeSeed()}
+	s := &mmapCache{seed: maphash.MakeSeed(), created: time.Now()}
 	s.ring = mapped.NewRing(room, s.dropped)
 	return s
 }
