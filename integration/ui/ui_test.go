@@ -43,7 +43,7 @@ func nodeTests(t *testing.T, file string, env ...string) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, needs.Node(t, dir), "--test", "--test-reporter=spec", filepath.Join("e2e", file))
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), env...)
+	cmd.Env = append(append(os.Environ(), "TZ=UTC"), env...) // A test that wants another zone gives it to its page.
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
 	t.Logf("%s", out)

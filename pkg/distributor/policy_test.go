@@ -21,7 +21,7 @@ func TestPolicies(t *testing.T) {
 			"debug":   {{Selector: `{level="debug"}`, Priority: 5}, {Selector: `{broken`}},
 		}
 		lim.PolicyEnforcedLabels = map[string][]string{"finance": {"cost"}, "*": {"app"}}
-		lim.BlockIngestionPolicyUntil = map[string]time.Time{"debug": time.Now().Add(time.Hour)}
+		lim.BlockIngestionPolicyUntil = map[string]time.Time{"debug": time.Now().UTC().Add(time.Hour)}
 		lim.BlockIngestionStatusCode = 260
 		d, m, _, _ := newTestDistributor(t, lim)
 		f := func(labels string, status int, want string) {
