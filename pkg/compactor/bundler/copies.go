@@ -73,7 +73,7 @@ func (j *job) readCopied(ctx context.Context, refs []model.ChunkRef) (*copiedChu
 // mergeCopies merges the small bundles of copies by size tiers, and drops the rows of removed chunks. Unlike skip
 // indexes these do not wait for a quiet index, so retention erases them within about an hour. purgeAt is when the first
 // bundle that still has such rows is old enough; zero if there is none.
-func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks, ratio int64) (purgeAt time.Time, err error) {
+func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks) (purgeAt time.Time, err error) {
 	var rewritten, small []*candidate
 	for _, b := range copied.bundles {
 		// A member uploads its index file after its bundle. A bundle of the compactor had only known chunks.
@@ -87,7 +87,7 @@ func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks, ratio int64
 			small = append(small, b)
 		}
 	}
-	sources := addTiers(slices.Clone(rewritten), small, ratio)
+	sources := j.addTiers(slices.Clone(rewritten), small)
 	slices.SortStableFunc(sources, func(x, y *candidate) int { return cmp.Compare(x.Last, y.Last) })
 	for len(sources) > 0 && err == nil {
 		n := 1
@@ -103,7 +103,7 @@ func (j *job) mergeCopies(ctx context.Context, copied *copiedChunks, ratio int64
 				may = append(may, b)
 			}
 		}
-		if merged := addTiers(must, may, ratio); len(merged) > 0 {
+		if merged := j.addTiers(must, may); len(merged) > 0 {
 			err = j.replaceCopies(ctx, copied, merged)
 		}
 		sources = sources[n:]
@@ -187,7 +187,7 @@ func (j *job) purge(ctx context.Context) (purgeAt time.Time, err error) {
 	if err != nil {
 		return purgeAt, err
 	}
-	if purgeAt, err = j.mergeCopies(ctx, copied, tierRatio); err != nil || j.PerPass == 0 {
+	if purgeAt, err = j.mergeCopies(ctx, copied); err != nil || j.PerPass == 0 {
 		return purgeAt, err
 	}
 	again, err := j.eraseSkipIndexes(ctx, refs)

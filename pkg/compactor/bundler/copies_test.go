@@ -249,7 +249,7 @@ func TestUploadsDoNotRewriteTheDay(t *testing.T) {
 		for _, o := range d.list(skipstore.BundlePrefix) {
 			stored += o.Size
 		}
-		require.Less(t, written, 7*stored)
+		require.Less(t, written, 4*stored)
 	})
 }
 

@@ -21,6 +21,8 @@ type job struct {
 	*pass
 	t      *pastTable
 	tenant string
+	// ratio is tierRatio, or openTierRatio.
+	ratio int64
 	// files are the tenant's own index files, and common are its chunks in the common files.
 	files  []fsck.File
 	common []model.ChunkRef
@@ -107,7 +109,7 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	purgeCopiesAt, err := j.mergeCopies(ctx, copied, tierRatio)
+	purgeCopiesAt, err := j.mergeCopies(ctx, copied)
 	if err != nil || j.unbuilt != (counts{}) || copied.damaged {
 		return nil, err
 	}

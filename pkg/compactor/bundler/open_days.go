@@ -16,16 +16,15 @@ import (
 )
 
 // An open day is one that is not past yet. Each upload of each member adds a bundle to it, and each bundle costs a
-// query a request. So the bundles of open days are merged, too, by the same size tiers. The index is not consulted,
+// query a request. So the bundles of open days are merged, too, by size tiers. The index is not consulted,
 // because it may still lack chunks: all rows are kept, no skip index is built, and no note is written. Tiny chunks are
 // copied. Shared objects stay as they are: a bundle for each of their tenants would cost the writes that they save.
 
 // fewBundles is the number of a tenant's bundles of an open day that are not worth a merge.
 const fewBundles = 4
 
-// openCopiesRatio is tierRatio for the copies of an open day. Each merge compresses them again, so it must at least
-// double a bundle.
-const openCopiesRatio = 1
+// openTierRatio is tierRatio for an open day. More uploads will follow, so a merge must at least double a bundle.
+const openTierRatio = 1
 
 // openDay identifies the bundles of a tenant and an open day.
 type openDay struct {
@@ -103,7 +102,7 @@ func (p *pass) openJobs(ctx context.Context) (jobs []*job, err error) {
 		day := openDay{in, b.Tenant, b.Table}
 		if byDay[day] == nil {
 			t := &pastTable{Table: fsck.Table{Name: b.Table}, chunks: in, store: store}
-			byDay[day] = &job{pass: p, t: t, tenant: b.Tenant}
+			byDay[day] = &job{pass: p, t: t, tenant: b.Tenant, ratio: openTierRatio}
 		}
 		byDay[day].add(b)
 	})
@@ -170,7 +169,7 @@ func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
 func (j *job) copyOpen(ctx context.Context, plan *plan) error {
 	copied, err := j.readCopied(ctx, plan.refs)
 	if err == nil && len(j.copies) > fewBundles {
-		_, err = j.mergeCopies(ctx, copied, openCopiesRatio)
+		_, err = j.mergeCopies(ctx, copied)
 	}
 	if err == nil {
 		err = j.copyTiny(ctx, copied, plan.surveyed)

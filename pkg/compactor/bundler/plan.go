@@ -83,7 +83,7 @@ func (j *job) newPlan(refs []model.ChunkRef, directories []skipstore.Surveyed) *
 			small = append(small, c)
 		}
 	}
-	rewritten = addTiers(rewritten, small, tierRatio)
+	rewritten = j.addTiers(rewritten, small)
 	p.tasks = j.tasksOf(rewritten, generation+1)
 	merged := make(map[*candidate]bool, len(rewritten))
 	for _, c := range rewritten {
@@ -149,15 +149,15 @@ func assignOwners(
 }
 
 // addTiers adds to the bundles that must be rewritten the smallest of the small ones, up to the largest one for which
-// a ratio such as tierRatio holds.
-func addTiers(rewritten, small []*candidate, ratio int64) []*candidate {
+// the job's ratio holds.
+func (j *job) addTiers(rewritten, small []*candidate) []*candidate {
 	sum, take := int64(0), 0
 	for _, c := range rewritten {
 		sum += c.Size
 	}
 	slices.SortStableFunc(small, func(x, y *candidate) int { return cmp.Compare(x.Size, y.Size) })
 	for i, c := range small {
-		if c.Size <= ratio*sum {
+		if c.Size <= j.ratio*sum {
 			take = i + 1
 		}
 		sum += c.Size

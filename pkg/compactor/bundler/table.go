@@ -129,7 +129,7 @@ func (p *pass) jobsOf(ctx context.Context, t *pastTable) ([]*job, error) {
 	byTenant := map[string]*job{}
 	jobOf := func(tenant string) *job {
 		if byTenant[tenant] == nil {
-			byTenant[tenant] = &job{pass: p, t: t, tenant: tenant}
+			byTenant[tenant] = &job{pass: p, t: t, tenant: tenant, ratio: tierRatio}
 		}
 		return byTenant[tenant]
 	}
