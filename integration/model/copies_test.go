@@ -42,7 +42,7 @@ func (d *drawer) cronJobs() {
 	}
 	d.askEach(member, tenant, queries)
 	for _, word := range strings.Fields("timeout refused killed panic denied evicted missing started finished") {
-		d.askShop(member, tenant, "{source=`jobs`} |= `"+word+"`") // Filters are built after several searches.
+		d.askShop(member, tenant, "{source=`jobs`} |= `"+word+"`")
 	}
 	d.add(Op{Kind: opDelete, Members: member, Query: &Query{Tenant: tenant, Window: shopWindow, Text: queries[1]}})
 	d.askEach(member, tenant, queries)
