@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,13 +27,16 @@ import (
 // of each tenant's oldest bundles of copies, and goes on only while some are missing. Only "not found" means missing.
 //
 // A copy goes unless the nearest probes on both sides have found their chunks. That may take the copies of existing
-// chunks, too, which queries then fetch. The rows stay, so that no job reads these chunks again.
+// chunks, too, which queries then fetch. The rows stay, so that no job reads these chunks again. A bundle that has
+// only such rows goes when its chunks are restored.
 
 const (
 	// probeEvery is the time between the probes of a tenant.
 	probeEvery = 12 * time.Hour
 	// probesOfRound is the number of chunks that are probed at a time in a bundle that has lost only a part.
 	probesOfRound = 9
+	// importedAfter is the time after its last line from which a new chunk counts as imported.
+	importedAfter = 24 * time.Hour
 )
 
 // errProbe marks a failed read. It says nothing about the chunks, and so is no failed erasure.
@@ -55,7 +59,7 @@ func (s *Bundler) dropCopiesOfMissingChunks(ctx context.Context) error {
 	}
 	byTenant := map[tenantBucket][]skipstore.ListedBundle{}
 	err := s.eachBundle(ctx, func(in objstore.Bucket, _ string, b *skipstore.ListedBundle) {
-		if id := (tenantBucket{in, b.Tenant}); b.HasCopies() && !b.OnlyDirectory() && !s.probed[id] {
+		if id := (tenantBucket{in, b.Tenant}); b.HasCopies() && !s.probed[id] {
 			byTenant[id] = append(byTenant[id], *b)
 		}
 	})
@@ -107,30 +111,94 @@ type tenantProbe struct {
 	indexedTable string
 	// oldestFound is when the oldest chunk was written that a probe has found.
 	oldestFound time.Time
-	dropped     int
+	// onlyImported is set if all chunks that were found in the last bundle are imported.
+	onlyImported bool
+	dropped      int
 }
 
-// run probes bundles of copies day by day, until a day has all its chunks. That day may have been pushed late, so a
-// later bundle is still probed if it is older than all chunks that were found.
+// run probes a tenant's bundles of copies.
 func (p *tenantProbe) run(ctx context.Context, bundles []skipstore.ListedBundle) error {
 	slices.SortFunc(bundles, func(x, y skipstore.ListedBundle) int { return cmp.Compare(x.First, y.First) })
+	var filled, emptied []skipstore.ListedBundle
+	for i := range bundles {
+		if bundles[i].OnlyDirectory() {
+			emptied = append(emptied, bundles[i])
+		} else {
+			filled = append(filled, bundles[i])
+		}
+	}
+	if err := p.probeOldest(ctx, filled); err != nil {
+		return err
+	}
+	p.releaseRestored(objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout), emptied)
+	return nil
+}
+
+// probeOldest probes those of the sorted bundles whose chunks were written first. These are the bundles of the first
+// days, unless these days were imported later.
+func (p *tenantProbe) probeOldest(ctx context.Context, bundles []skipstore.ListedBundle) error {
+	bundles, err := p.probeDays(ctx, bundles)
+	if err != nil {
+		return err
+	}
+	if p.onlyImported {
+		afterImport := sort.Search(len(bundles), func(i int) bool {
+			whole := false
+			if err == nil {
+				whole, err = p.probeBundle(ctx, &bundles[i])
+			}
+			return !whole || !p.onlyImported
+		})
+		if err == nil {
+			_, err = p.probeDays(ctx, bundles[afterImport:])
+		}
+	}
+
+	// A bundle that is older than all chunks found so far has older chunks, whatever its day is.
+	slices.SortFunc(bundles, func(x, y skipstore.ListedBundle) int { return x.ModTime.Compare(y.ModTime) })
+	for ; err == nil && len(bundles) > 0 && bundles[0].ModTime.Before(p.oldestFound); bundles = bundles[1:] {
+		_, err = p.probeBundle(ctx, &bundles[0])
+	}
+	return err
+}
+
+// probeDays probes sorted bundles day by day until a day has all its chunks, and returns the bundles of later days.
+func (p *tenantProbe) probeDays(
+	ctx context.Context, bundles []skipstore.ListedBundle,
+) ([]skipstore.ListedBundle, error) {
 	for dayIsWhole := false; len(bundles) > 0 && !dayIsWhole; {
 		dayIsWhole = true
 		for day := bundles[0].Table; len(bundles) > 0 && bundles[0].Table == day; bundles = bundles[1:] {
 			whole, err := p.probeBundle(ctx, &bundles[0])
 			if err != nil {
-				return err
+				return nil, err
 			}
 			dayIsWhole = dayIsWhole && whole
 		}
 	}
-	slices.SortFunc(bundles, func(x, y skipstore.ListedBundle) int { return x.ModTime.Compare(y.ModTime) })
-	for ; len(bundles) > 0 && bundles[0].ModTime.Before(p.oldestFound); bundles = bundles[1:] {
-		if _, err := p.probeBundle(ctx, &bundles[0]); err != nil {
-			return err
+	return bundles, nil
+}
+
+// releaseRestored removes sorted bundles without copies, from the newest on, while their first chunks can be read. The
+// jobs then copy these chunks again. That only saves time, so any error just ends it.
+func (p *tenantProbe) releaseRestored(ctx context.Context, emptied []skipstore.ListedBundle) {
+	for i := len(emptied) - 1; i >= 0 && p.PerPass > 0 && !p.outOfTime(); i-- {
+		directories, err := skipstore.ReadCopyDirectories(ctx, p.bucket, emptied[i:i+1])
+		if err != nil || directories[0] == nil || len(directories[0].Rows) == 0 {
+			return
 		}
+		first := directories[0].Rows[0].ChunkRef
+		if exists, err := p.chunkExists(ctx, first); err != nil || !exists {
+			return
+		}
+		if _, err := p.ReadTiny(ctx, p.Bucket.NameOf(first)); err != nil {
+			return // The chunk may be archived or damaged.
+		}
+		if err := p.bucket.Delete(ctx, emptied[i].Key()); err != nil {
+			return
+		}
+		p.Changed(schema.Day(emptied[i].First))
 	}
-	return nil
 }
 
 // probeBundle drops a bundle's copies of missing chunks, and reports whether all probes have found their chunks.
@@ -138,6 +206,7 @@ func (p *tenantProbe) probeBundle(ctx context.Context, b *skipstore.ListedBundle
 	if p.outOfTime() {
 		return false, fmt.Errorf("%w: the pass has used up compactor.compaction_interval", errProbe)
 	}
+	p.onlyImported = true
 	missing, whole, err := p.findMissing(objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout), b)
 	if err != nil {
 		return false, fmt.Errorf("%w in %s: %w", errProbe, p.bucket.Name(), err)
@@ -246,6 +315,7 @@ func (p *tenantProbe) chunkExists(ctx context.Context, ref model.ChunkRef) (bool
 		return false, nil
 	}
 	p.oldestFound = earlier(p.oldestFound, info.ModTime)
+	p.onlyImported = p.onlyImported && info.ModTime.Sub(time.UnixMilli(ref.Through)) > importedAfter
 	return true, err
 }
 

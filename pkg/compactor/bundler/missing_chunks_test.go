@@ -49,7 +49,8 @@ func (d *pastDay) failRequests(err error, prefixes ...string) (count *int) {
 func TestCopiesGoWithExpiredChunks(t *testing.T) {
 	for expired, mostProbes := range map[int]int{0: 2, runsOfDay: 5, runsOfDay + 17: 22, 4 * runsOfDay: 12} {
 		inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
-			refs := d.flushDays(d.day-1, 4) // The last day is today.
+			refs := d.flushDays(d.day+2, 4)
+			time.Sleep(3 * 24 * time.Hour) // No day was imported, and the last one is today.
 			d.passes(2)
 			d.removeChunks(refs[:expired])
 			probes, announced := d.failRequests(nil, "stat "), false
@@ -67,7 +68,7 @@ func TestCopiesGoWithExpiredChunks(t *testing.T) {
 			d.passes(3)
 			later, _ := d.copied()
 			require.Equal(t, keys, later)
-			require.LessOrEqual(t, *probes, 2)
+			require.LessOrEqual(t, *probes, 2+min(expired, 1), "two for the oldest copies, one for a restore")
 			require.Zero(t, d.read.Load(), "no chunk is copied again")
 		})
 	}
@@ -114,5 +115,55 @@ func TestChunksThatLeftTheIndexCostNoOtherCopy(t *testing.T) {
 		d.writeIndex("acme")
 		d.passes(8)
 		d.requireCopied(d.refs["acme"])
+	})
+}
+
+func TestImportedDaysHideNoExpiredChunks(t *testing.T) {
+	inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
+		today := d.day + 2
+		expired := d.flushDays(today, 2)
+		left := d.flushDays(today+2, 3)
+		time.Sleep(10 * 24 * time.Hour)
+		left = append(left, d.flushDays(today-9, 6)...)
+		// As after an upgrade, all copies are younger than all chunks.
+		time.Sleep(time.Hour)
+		keys, _ := d.copied()
+		for _, key := range keys {
+			require.NoError(t, d.Bucket.Delete(t.Context(), key))
+		}
+		d.passes(3)
+		_, copied := d.copied()
+		require.Len(t, copied, len(expired)+len(left))
+
+		d.removeChunks(expired)
+		d.restart()
+		d.passes(1)
+		_, copied = d.copied()
+		require.ElementsMatch(t, left, copied)
+	})
+}
+
+func TestRestoredChunksAreCopiedAgain(t *testing.T) {
+	inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
+		refs := d.flushDays(d.day-1, 2)
+		d.failRequests(objstore.ErrNotFound, "stat ")
+		d.passes(3)
+		_, copied := d.copied()
+		require.Empty(t, copied)
+
+		d.fail = nil
+		time.Sleep(probeEvery)
+		d.passes(3)
+		_, copied = d.copied()
+		require.ElementsMatch(t, refs, copied)
+	})
+}
+
+func TestImportedDaysAreNotAllProbed(t *testing.T) {
+	inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
+		d.flushDays(d.day-20, 16)
+		probes := d.failRequests(nil, "stat ")
+		d.passes(1)
+		require.LessOrEqual(t, *probes, 2*5, "the first day, and a binary search of the others")
 	})
 }
