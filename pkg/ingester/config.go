@@ -52,8 +52,7 @@ type Config struct {
 	SmallChunkAge time.Duration
 	// MinBackoff and MaxBackoff (flush_op_backoff) bound the backoff between attempts.
 	MinBackoff, MaxBackoff time.Duration
-	// FlushOnShutdown (wal.flush_on_shutdown) flushes everything before Run returns, within ShutdownTimeout unless
-	// flushBeforeStop renews it.
+	// FlushOnShutdown (wal.flush_on_shutdown) flushes everything before Run returns, for ShutdownTimeout at most.
 	// What is not flushed stays in the log.
 	FlushOnShutdown bool
 	ShutdownTimeout time.Duration

@@ -67,23 +67,13 @@ const (
 	rowsMany      = 256
 )
 
-// shutdownRenewals is how often a flush that makes progress gets its timeout again. The whole stop then still fits into
-// the two minutes that the Compose files give it.
-const shutdownRenewals = 4
-
 // flushBeforeStop flushes everything, up to a timeout. The rest stays in the log; without a log it is lost.
 func (f *flusher) flushBeforeStop() error {
 	timeout := f.cfg.ShutdownTimeout
 	if f.transfer != nil {
 		timeout = timeout * 2 / 3 // the rest is for the transfer of what is left
 	}
-	// A transfer makes all peers flush everything, so it is better to finish a slow flush. But a longer stop may end in
-	// a kill, which only a member with a log and with replicas can afford.
-	renewals := 0
-	if f.transfer != nil && f.peers.exist() && f.logs.enabled() {
-		renewals = shutdownRenewals
-	}
-	ctx, cancel := backoff.WithProgressTimeout(context.Background(), timeout, renewals, f.countUnflushed)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if f.answering != nil && f.logs.enabled() { // Without a log there is no alternative to the bucket.
 		var done func()
@@ -102,14 +92,6 @@ func (f *flusher) flushBeforeStop() error {
 	}
 	f.log.Info("flush on shutdown finished", "duration", time.Since(begin))
 	return nil
-}
-
-// countUnflushed returns the number of open and closed chunks that are not flushed.
-func (f *flusher) countUnflushed() (n int) {
-	for stripe := range stripeCount {
-		n += len(f.streams.unflushed(stripe))
-	}
-	return n
 }
 
 func (f *flusher) runWorker(ctx context.Context) {

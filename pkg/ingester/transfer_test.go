@@ -3,14 +3,12 @@ package ingester
 import (
 	"context"
 	"errors"
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/internal/backoff"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
 )
@@ -95,53 +93,3 @@ func TestHandOverFailsWithoutALog(t *testing.T) {
 		require.ErrorContains(t, <-ended, "1 chunks are lost")
 	})
 }
-
-// TestSlowShutdown stops an ingester with 20 chunks, which the store takes one by one.
-func TestSlowShutdown(t *testing.T) {
-	for name, c := range map[string]struct {
-		perChunk  time.Duration
-		replicas  Replicas
-		lasts     time.Duration
-		transfers bool
-	}{
-		"slow":        {3 * time.Second, idlePeers{}, time.Minute, false},
-		"too slow":    {9 * time.Second, idlePeers{}, 100 * time.Second, true},
-		"stuck":       {time.Hour, idlePeers{}, 20 * time.Second, true},
-		"one replica": {3 * time.Second, nil, 20 * time.Second, true},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			cfg := testConfig(t.TempDir())
-			cfg.FlushOnShutdown, cfg.ShutdownTimeout, cfg.ConcurrentFlushes = true, 30*time.Second, 1
-			store := newMemStore()
-			store.putObject = func(ctx context.Context, _ model.ChunkRef) error {
-				return backoff.Sleep(ctx, c.perChunk)
-			}
-			n, transferred := build(t, cfg, store, nil), false
-			n.flusher.peers.replicas = c.replicas
-			n.flusher.transfer = func(context.Context, string, []writeapi.Stream) error {
-				transferred = true
-				return nil
-			}
-			ctx, stop := context.WithCancel(t.Context())
-			ended := make(chan error)
-			go func() { ended <- n.Run(ctx) }()
-			synctest.Wait()
-			for i := range 20 {
-				n.push("t1", app(fmt.Sprint(i), at(1, "one")))
-			}
-			began := time.Now()
-			stop()
-			require.NoError(t, <-ended)
-			require.Equal(t, c.transfers, transferred, name)
-			require.InDelta(t, c.lasts.Seconds(), time.Since(began).Seconds(), 2, name)
-			require.False(t, n.HasUnflushed(), name)
-		})
-	}
-}
-
-// idlePeers are replicas that leave all chunks to this member.
-type idlePeers struct{ Replicas }
-
-func (idlePeers) Owns(string, uint64) bool                { return true }
-func (idlePeers) Announce(context.Context, []StoredChunk) {}
-func (idlePeers) Offer(_ context.Context, o Offer) []bool { return make([]bool, len(o.Chunks)) }

@@ -18,9 +18,6 @@ import (
 // maxUploadWait bounds the wait for the bucket at shutdown, before index files are transferred to peers.
 const maxUploadWait = 10 * time.Second
 
-// uploadRenewals is how often that wait starts again while uploads succeed: a transfer makes all peers flush.
-const uploadRenewals = 2
-
 // Transferred is an index file that a leaving member could not upload. The receiver uploads it.
 type Transferred struct {
 	// Table and Name identify the file. The name is unique.

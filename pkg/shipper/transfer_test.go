@@ -6,14 +6,11 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/internal/backoff"
 	"logstore/pkg/objstore"
 )
 
@@ -73,34 +70,6 @@ func testHandOverFails(t *testing.T, store string) {
 	require.Equal(t, []string{"1 1"}, find(t, s, "acme", wholeDay))
 	require.NoError(t, s.shutdown(t.Context()))
 	require.ErrorIs(t, s.TransferIn(Transferred{Table: "index_20464", Name: "x"}), ErrClosed)
-}
-
-// slowUploads is a bucket that takes six seconds for an index file.
-type slowUploads struct{ objstore.Bucket }
-
-func (b slowUploads) Put(ctx context.Context, key string, body []byte) error {
-	if strings.HasSuffix(key, ".gz") && backoff.Sleep(ctx, 6*time.Second) != nil {
-		return ctx.Err()
-	}
-	return b.Bucket.Put(ctx, key, body)
-}
-
-func TestSlowUploadsAreNotHandedOver(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		s, err := New(w.config(), Deps{
-			Periods:  w.periods,
-			Bucket:   func(int) objstore.Bucket { return slowUploads{w.bucket} },
-			Transfer: func(context.Context, Transferred) error { return nil },
-		})
-		require.NoError(t, err)
-		for n := range 3 {
-			time.Sleep(time.Hour) // Each chunk gets a file of its own.
-			put(t, s, chunkOf("acme", n, stream(n)))
-		}
-		require.NoError(t, s.shutdown(t.Context()))
-		require.Len(t, w.keys(), 3)
-	})
 }
 
 // filesIn returns the table files in the active index directory.

@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/internal/backoff"
 	"logstore/internal/diskbudget"
 	"logstore/internal/monotime"
 	"logstore/pkg/format/schema"
@@ -250,11 +249,7 @@ func (u *uploader) lastUpload(ctx context.Context) error {
 	if u.transfer == nil {
 		return u.flushBefore(ctx, math.MaxInt64)
 	}
-	renewals := 0
-	if leavesTimeForTransfer := u.cfg.ShutdownTimeout >= (uploadRenewals+2)*maxUploadWait; leavesTimeForTransfer {
-		renewals = uploadRenewals
-	}
-	short, cancel := backoff.WithProgressTimeout(ctx, maxUploadWait, renewals, u.local.waiting)
+	short, cancel := context.WithTimeout(ctx, maxUploadWait)
 	defer cancel()
 	err := u.flushBefore(short, math.MaxInt64)
 	if err == nil {
