@@ -52,5 +52,7 @@ func TestRemovalsOnSeparateDisks(t *testing.T) {
 	other.Kill()
 	harness.Request(t, holder, http.MethodPost, rules, group, http.StatusAccepted)
 	harness.Request(t, holder, http.MethodDelete, rules, "", http.StatusAccepted)
-	harness.Request(t, holder, http.MethodDelete, saved+"?name=q", "", http.StatusNotFound)
+	for _, absent := range []string{rules, rules + "/g", saved + "?name=q"} {
+		require.Contains(t, harness.Request(t, holder, http.MethodDelete, absent, "", http.StatusConflict), "loki-2")
+	}
 }

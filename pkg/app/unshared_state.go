@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -40,6 +41,30 @@ type unsharedState struct {
 	// found has a message for each kind of state that is not shared, and exposed is stateContents.Exposed.
 	found   map[*home.Home]string
 	exposed []*home.Home
+	// separate has the time at which each peer was last seen with another directory for a kind of state.
+	separate map[peerHome]time.Time
+}
+
+// peerHome identifies one kind of state of a peer.
+type peerHome struct {
+	id   string
+	home *home.Home
+}
+
+// separateFor is how long a peer with its own directory is expected back.
+const separateFor = time.Hour
+
+// noteSeparate notes the peers that have another directory for a kind of state, and forgets those that are long gone.
+func (u *unsharedState) noteSeparate(h *home.Home, peers []string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.separate == nil {
+		u.separate = map[peerHome]time.Time{}
+	}
+	for _, id := range peers {
+		u.separate[peerHome{id, h}] = time.Now()
+	}
+	maps.DeleteFunc(u.separate, func(_ peerHome, seen time.Time) bool { return time.Since(seen) > separateFor })
 }
 
 // reasons names the state that is not shared, and what to do about it.
@@ -112,15 +137,29 @@ func (u *unsharedState) usersOf(h *home.Home) cluster.Selector {
 }
 
 // holders implements home.Cluster.Holders.
-func (u *unsharedState) holders(ctx context.Context, h *home.Home, key string) (members []string) {
-	question := stateView{View: h.View(), Compare: true, Item: key}
+func (u *unsharedState) holders(ctx context.Context, h *home.Home, key string) (members, silent []string) {
+	question, answered := stateView{View: h.View(), Compare: true, Item: key}, map[string]bool{}
+	own, _, ownErr := h.Directory(ctx)
 	for _, peer := range callStateHome.Ask(ctx, u.app.members, u.usersOf(h), question) {
-		if contents := peer.Value.Contents; contents != nil && contents.HasItem {
+		answered[peer.Member.ID] = peer.Err == nil
+		contents := cmp.Or(peer.Value.Contents, &stateContents{})
+		if contents.HasItem {
 			members = append(members, peer.Member.ID)
+		}
+		if ownErr == nil && contents.InDirectory && peer.Value.ID != own {
+			u.noteSeparate(h, []string{peer.Member.ID})
+		}
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for peer := range u.separate {
+		if peer.home == h && !answered[peer.id] {
+			silent = append(silent, peer.id)
 		}
 	}
 	slices.Sort(members)
-	return members
+	slices.Sort(silent)
+	return members, silent
 }
 
 // describe completes this member's view for a peer that compares.
@@ -151,6 +190,7 @@ func (u *unsharedState) compareDirectories(ctx context.Context) {
 	var exposed []*home.Home
 	for _, h := range u.app.state.Homes() {
 		peers, inUse := u.peersWithOtherDirectory(ctx, h)
+		u.noteSeparate(h, peers)
 		if len(peers) > 0 && u.isUsed(ctx, h) {
 			exposed, inUse = append(exposed, h), true
 		}

@@ -103,7 +103,7 @@ func (m *Cluster) removeLocked(ctx context.Context, tenant, key string, remove f
 		return remove() // It refuses in Loki's words.
 	}
 	bucket := m.deps.Ruler.Store.objects.bucket
-	if err := home.CheckSettled(ctx, bucket); err != nil {
+	if err := home.CheckRemovable(ctx, bucket, key); err != nil {
 		return fmt.Errorf("cannot remove the rule group: %w", err)
 	}
 	err := m.removeConfirmed(ctx, tenant, remove)

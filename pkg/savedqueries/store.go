@@ -125,7 +125,7 @@ func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
 func (s *Store) Delete(ctx context.Context, tenant, name string) error {
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	key := keyOf(tenant, name)
-	if err := home.CheckSettled(ctx, s.bucket); err != nil {
+	if err := home.CheckRemovable(ctx, s.bucket, key); err != nil {
 		return fmt.Errorf("cannot delete the saved query: %w", err)
 	}
 	_, err := s.bucket.Stat(ctx, key)

@@ -12,9 +12,9 @@ type Cluster struct {
 	Joined func() bool
 	// Ask calls Home.Answer on all peers. It returns their views, and the names of the peers that have not answered.
 	Ask func(ctx context.Context, own View) (views []View, silent []string)
-	// Holders returns the peers that do not share this member's directory, and for which Home.Has is true. It may be
-	// nil.
-	Holders func(ctx context.Context, h *Home, key string) []string
+	// Holders returns the peers that do not share this member's directory, and for which Home.Has is true. silent
+	// are the peers that lately had a directory of their own, and do not answer. It may be nil.
+	Holders func(ctx context.Context, h *Home, key string) (holders, silent []string)
 	// Moved is called when the state is read from another store than before, or is no longer unsettled. It must not
 	// block, and may be nil.
 	Moved func()

@@ -18,7 +18,7 @@ var ErrNotShared = errors.New("the members do not share their state")
 
 // NotShared returns an ErrNotShared that names the members with the item.
 func NotShared(holders ...string) error {
-	return fmt.Errorf("%w, and this is still stored by %s: send the request there",
+	return fmt.Errorf("%w, and this may still be stored by %s: send the request there",
 		ErrNotShared, strings.Join(holders, ", "))
 }
 
@@ -33,19 +33,43 @@ func CheckSettled(ctx context.Context, b objstore.Bucket) error {
 	return h.writeUnless(ctx, inDoubt, func(objstore.Bucket) error { return nil })
 }
 
+// CheckRemovable is CheckSettled for the removal of an item. If b lacks the item, the client probably means one of
+// another member. So the removal also fails while a peer with a directory of its own does not answer.
+func CheckRemovable(ctx context.Context, b objstore.Bucket, key string) error {
+	if err := CheckSettled(ctx, b); err != nil {
+		return err
+	}
+	h, c := directoryInCluster(b)
+	if c == nil {
+		return nil
+	}
+	if has, err := h.Has(ctx, key); err == nil && !has {
+		if holders, silent := c.Holders(ctx, h, key); len(silent) > 0 {
+			return NotShared(append(holders, silent...)...)
+		}
+	}
+	return nil
+}
+
 // CheckGone returns ErrNotShared if b reads a directory, and a peer that does not share it has an item. key is as for
 // Home.Has. Peers that do not answer refuse nothing, since most directories are shared.
 func CheckGone(ctx context.Context, b objstore.Bucket, key string) error {
-	h, ok := b.(*Home)
-	if !ok || !objstore.IsDirectory(h) {
-		return nil
-	}
-	if c := h.cluster.Load(); c != nil && c.Holders != nil {
-		if holders := c.Holders(ctx, h, key); len(holders) > 0 {
+	if h, c := directoryInCluster(b); c != nil {
+		if holders, _ := c.Holders(ctx, h, key); len(holders) > 0 {
 			return NotShared(holders...)
 		}
 	}
 	return nil
+}
+
+// directoryInCluster returns the home and its cluster if b reads a directory and has peers to ask, and otherwise nil.
+func directoryInCluster(b objstore.Bucket) (*Home, *Cluster) {
+	if h, ok := b.(*Home); ok && objstore.IsDirectory(h) {
+		if c := h.cluster.Load(); c != nil && c.Holders != nil {
+			return h, c
+		}
+	}
+	return nil, nil
 }
 
 // Has reports whether the store that this member reads has an item. A key that ends with a slash stands for all items
