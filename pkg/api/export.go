@@ -95,7 +95,7 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 	switch {
 	case skipsBytes(r):
 		// The status is not 416, which wget and curl take to mean that their file is complete already.
-		in.fail(badRequest("an export cannot be resumed at a byte (header Range), because its bytes differ each time: " +
+		in.fail(badRequest("an export cannot be resumed at a byte (header Range), since its bytes differ each time: " +
 			"remove the partial file and start again, or use logstore query, which resumes by itself"))
 	case !isLog:
 		in.fail(badRequest("only log queries can be exported: send a metric query to /loki/api/v1/query_range"))

@@ -89,7 +89,7 @@ func TestRemovedTenantPushesAgain(t *testing.T) {
 }
 
 func TestFailedProbeIsNoAbsence(t *testing.T) {
-	inDayOfJobs(t, func(t *testing.T, d *dayOfJobs) {
+	inDayOfJobs(t, func(_ *testing.T, d *dayOfJobs) {
 		refs := d.flushDays(d.day, 1)
 		d.removeChunks(refs)
 		for _, err := range []error{
