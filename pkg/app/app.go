@@ -430,7 +430,7 @@ func (a *App) Run(ctx context.Context) error {
 		err = errors.Join(err, parts.Stop("ring", "rpc")) // The parts of queries that still run here need the index.
 	}
 	err = errors.Join(err, parts.Stop("shipper"))
-	a.watermarks.AnnounceHandOver(context.WithoutCancel(ctx))
+	a.announceHandOver(context.WithoutCancel(ctx))
 	a.noteEmptyDays(context.WithoutCancel(ctx), true)
 	if a.watermarks.Drained() {
 		a.ledger.Leave(context.WithoutCancel(ctx))

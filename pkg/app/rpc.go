@@ -124,6 +124,7 @@ func (a *App) serveMembers() {
 func (a *App) serveNotifications() {
 	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
 	callCopiesDropped.Serve(a.rpcServer, a.onCopiesDropped)
+	callAwaitRestart.Serve(a.rpcServer, a.onAwaitRestart)
 	callStateHome.Serve(a.rpcServer, a.answerStateHome)
 	callIndexChanged.Serve(a.rpcServer, a.onIndexChanged)
 }
@@ -138,7 +139,7 @@ func (a *App) indexTransfer() func(context.Context, shipper.Transferred) error {
 		a.watermarks.HandOver()
 		answer := callIndexFile.First(ctx, a.members, a.ring.Walk(ring.TokenOf(file.Name)), file)
 		if answer.Err == nil {
-			a.ledger.Transferred(answer.Member.ID)
+			a.ledger.Transferred(&answer.Member)
 		}
 		return answer.Err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/compactor"
 )
@@ -25,6 +26,31 @@ func (a *App) newWatermarks() {
 		deps.Passed, deps.BeforeFlush = a.deletes.LastProcessed, a.deletes.Doubt
 	}
 	a.watermarks = watermark.New(deps)
+}
+
+// callAwaitRestart has the incarnation of a stopping member whose hand-over has cost no line a replica. A peer that
+// misses the call, or does not know it, flushes when the member has left the ring.
+var callAwaitRestart = cluster.Call[uint64, cluster.None]{
+	Name:     "await-restart",
+	Question: cluster.JSON[uint64](),
+	Answer:   cluster.Nothing,
+	Timeout:  time.Second,
+}
+
+// announceHandOver tells the peers of a stopping member whether its hand-over needs a repair.
+func (a *App) announceHandOver(ctx context.Context) {
+	handedOver := a.watermarks.HandedOver() != nil
+	if handedOver && a.ledger.TransfersAreReplicated() && a.watermarks.Empty() {
+		callAwaitRestart.Ask(ctx, a.members, cluster.Answering, a.ring.Self().Incarnation)
+		return
+	}
+	a.watermarks.AnnounceHandOver(ctx)
+}
+
+// onAwaitRestart serves callAwaitRestart.
+func (a *App) onAwaitRestart(_ context.Context, incarnation uint64) (cluster.None, error) {
+	a.ledger.AwaitRestart(incarnation)
+	return cluster.None{}, nil
 }
 
 // flushMembers implements compactor.Deps.Flush.

@@ -16,7 +16,7 @@ import (
 type Ledger interface {
 	Expected() (members, zones int)
 	Expose(p completeness.Placement, stored time.Time)
-	Transferred(to string)
+	Transferred(to ...*ring.Member)
 	Pin(p completeness.Placement)
 	Unpin(ctx context.Context, p completeness.Placement)
 	Record(ctx context.Context, p completeness.Placement) error

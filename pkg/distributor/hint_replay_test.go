@@ -19,6 +19,7 @@ import (
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/cluster/watermark"
+	"logstore/pkg/ring"
 )
 
 // testLedger keeps what a distributor tells it.
@@ -57,8 +58,8 @@ func (l *testLedger) Expose(p completeness.Placement, _ time.Time) {
 	l.with(p, func(name string) { l.exposed[name] = true })
 }
 
-func (l *testLedger) Transferred(to string) {
-	l.Expose(completeness.Placement{Members: []string{to}}, time.Now())
+func (l *testLedger) Transferred(to ...*ring.Member) {
+	l.Expose(completeness.Placement{Members: completeness.IDs(to)}, time.Now())
 }
 
 func (l *testLedger) Unpin(_ context.Context, p completeness.Placement) {

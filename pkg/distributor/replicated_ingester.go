@@ -56,8 +56,8 @@ type replicatedIngester struct {
 	hints *hintStore
 	// ledger is told of the streams that lack replicas. It is nil if nobody is told.
 	ledger Ledger
-	// stored is called for each stream with its first holder, before the push returns. It may be nil.
-	stored func(id string)
+	// stored is called for each stream with its holders, before the push returns. It may be nil.
+	stored func(holders ...*ring.Member)
 	// zoneAware is set if replicas should be in different zones.
 	zoneAware bool
 	// refuse is set while this member refuses pushes because it reaches no peer.
@@ -104,7 +104,7 @@ func (w *replicatedWrite) outcome() error {
 		return fmt.Errorf("cannot store %d of %d streams: %w", missing, len(w.state), w.failure)
 	}
 	for i := 0; w.r.stored != nil && i < len(w.state); i++ {
-		w.r.stored(w.state[i].holders[0].ID)
+		w.r.stored(w.state[i].holders...)
 	}
 	if w.r.ledger != nil {
 		if err := w.reportPlacements(); err != nil {
@@ -152,7 +152,7 @@ func (s *localIngester) Push(ctx context.Context, tenant string, streams []write
 	return err
 }
 
-// TransferOut stores what the local ingester could not flush on a peer, the first of the ring that accepts it. The
+// TransferOut stores what the local ingester could not flush on as many peers as a push, and at least on one. The
 // streams may be reused when it returns.
 func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []writeapi.Stream) error {
 	r, ok := d.replicas.(*replicatedIngester)
@@ -160,7 +160,8 @@ func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []
 		return fmt.Errorf("%w: there is no other member", writeapi.ErrUnavailable)
 	}
 	others := &replicatedIngester{
-		factor: 1, timeout: r.timeout, ring: r.ring, peers: r.transfer, local: noIngester{}, metrics: r.metrics, log: r.log, writes: r.writes,
+		factor: r.factor, zoneAware: r.zoneAware,
+		timeout: r.timeout, ring: r.ring, peers: r.transfer, local: noIngester{}, metrics: r.metrics, log: r.log, writes: r.writes,
 	}
 	if r.ledger != nil {
 		others.stored = r.ledger.Transferred

@@ -90,7 +90,8 @@
 //
 // A replica that is lost for good is not made again. Instead each survivor flushes the lines that it had at the time of
 // the loss, and uploads their index rows (repair.go). A loss is a former disk, a member that was removed or replaced,
-// or a hand-over (losses.go). The rule does not rely on a repair: it learns of that flush as of any other.
+// or a hand-over to too few peers (losses.go, transfers.go). The rule does not rely on a repair: it learns of that
+// flush as of any other.
 //
 // # Caching
 //

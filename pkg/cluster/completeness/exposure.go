@@ -38,14 +38,6 @@ func (l *Ledger) Expose(p Placement, stored time.Time) {
 	l.exposeLocked(p, stored)
 }
 
-// Transferred notes that this member has given lines or their index rows to a peer, which may be their only holder now.
-// It does not wait for the bucket, whose failure is the reason for a transfer. Until the register has the placement,
-// this member counts as a missing replica, or its next process has no record.
-func (l *Ledger) Transferred(to string) {
-	l.Expose(Placement{Members: []string{to}}, time.Now())
-	l.save()
-}
-
 // Pin notes hints with a placement, which lasts until Unpin. Record must follow before a write is acknowledged.
 func (l *Ledger) Pin(p Placement) {
 	l.mu.Lock()

@@ -118,6 +118,10 @@ type Ledger struct {
 	observed *view
 	// handOverAt is when a peer last handed lines over. It is zero once this member has flushed them.
 	handOverAt time.Time
+	// transferExposed is set once this member has transferred something to too few peers. restart is the last peer that
+	// has stopped without doing so (transfers.go).
+	transferExposed bool
+	restart         awaitedRestart
 	// joined is set once this member has been active in the ring.
 	joined bool
 	// wasHealthy has the members of the ring that this process has seen healthy.

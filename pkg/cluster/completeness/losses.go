@@ -77,6 +77,9 @@ func (l *Ledger) losses(isReplaced func(*ring.Member) bool) (found []loss) {
 			found = append(found, loss{name: r.ID, member: r.ID, cause: causeReplaced, at: since})
 		}
 	}
+	if len(found) == 1 && l.awaitsRestartLocked(found[0]) {
+		return nil
+	}
 	return found
 }
 
