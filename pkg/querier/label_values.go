@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
 	"logstore/pkg/querier/fanout"
@@ -23,7 +24,8 @@ import (
 // LabelOrMetadataValues returns the values of a name, sorted. The name is a label if a selected stream has that label
 // and a chunk in the interval. Otherwise the values of the structured metadata of that name take precedence.
 //
-// A flush changes neither the streams nor the bounds of their chunks, and so it does not change the list.
+// A flush changes neither the streams nor the bounds of their chunks, and so it does not change the list, unless it
+// writes no skip indexes.
 func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r LabelRequest) ([]string, error) {
 	// Grafana asks for __stream_shard__ before its queries, which must stay a lookup in the index.
 	if strings.HasPrefix(name, "__") {
@@ -48,10 +50,7 @@ func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r Labe
 	var ofMetadata []string
 	isLabel, err := q.isLabelWithin(ctx, ids, name, r)
 	if err == nil && !isLabel {
-		searched.Interval, err = q.timeWithSkipIndexes(ctx, ids, searched)
-	}
-	if err == nil && !isLabel && !searched.Interval.Empty() {
-		ofMetadata, err = q.metadataValues(ctx, ids, name, searched)
+		ofMetadata, err = q.metadataOfLabel(ctx, ids, name, searched)
 	}
 	switch {
 	case err != nil && (ctx.Err() != nil || errors.Is(err, ErrStopped)):
@@ -76,13 +75,43 @@ func (q *Querier) valuesWithoutLabel(ctx context.Context, ids []string, name str
 		return values[:min(1, len(values))], err
 	}
 	ofDays, err := q.labelList(ctx, r, "any value of the days "+name, anyValue)
-	if err == nil && len(ofDays) > 0 {
-		r.Interval, err = q.timeWithSkipIndexes(ctx, ids, r)
-	}
-	if err != nil || r.Interval.Empty() {
+	if err != nil {
 		return nil, err
 	}
+	if len(ofDays) > 0 {
+		return q.metadataOfLabel(ctx, ids, name, r)
+	}
 	return q.metadataValues(ctx, ids, name, r)
+}
+
+// metadataOfLabel is metadataValues for a name that is a label at other hours of these days. Such a name is seldom
+// metadata, too, and the search for its newest lines would read all blocks. So skip indexes count these lines first.
+func (q *Querier) metadataOfLabel(ctx context.Context, ids []string, name string, r LabelRequest) ([]string, error) {
+	var err error
+	if r.Interval, err = q.timeWithSkipIndexes(ctx, ids, r); err != nil || r.Interval.Empty() {
+		return nil, err
+	}
+	// Skip indexes have rounded timestamps, so the count covers whole seconds.
+	rounded := model.Interval{
+		Start: afterWholeSecond(r.Interval.Start - int64(time.Second)),
+		End:   max(r.Interval.End, afterWholeSecond(r.Interval.End-1)), // The latest times overflow.
+	}
+	var total engine.Vector
+	count := func(ctx context.Context, _ *runningQuery) (err error) {
+		total, err = q.countLinesBy(ctx, "", linesWithMetadata(r.Matchers, name), rounded)
+		return err
+	}
+	err = q.attend(WithInternalQueries(ctx, ""), ids, runningOf("labels", r.Matchers, r.Interval), count)
+	if err == nil && len(total) == 0 {
+		return nil, nil
+	}
+	return q.metadataValues(ctx, ids, name, r) // The search may stay within a limit that the count has exceeded.
+}
+
+// afterWholeSecond returns the nanosecond after the first whole second from a time on.
+func afterWholeSecond(ts int64) int64 {
+	const second = int64(time.Second)
+	return model.FloorDiv(ts+second-1, second)*second + 1
 }
 
 // valuesAsIndexed is LabelValues, in which unflushed streams count as they will count in the index.
@@ -128,7 +157,7 @@ func (q *Querier) timeWithSkipIndexes(ctx context.Context, ids []string, r Label
 			for _, c := range slices.Backward(stream.Chunks) {
 				first, last := c.Bounds()
 				if rest.Overlaps(first, last) && lacksSkipIndex(ctx, c) {
-					rest.Start = min(last+1, rest.End)
+					rest.Start = min(afterWholeSecond(last), rest.End)
 				}
 			}
 		}

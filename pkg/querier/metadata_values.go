@@ -150,29 +150,36 @@ func (s *metadataSearch) addNewest(ctx context.Context, within model.Interval) (
 
 // addCounted adds the values of all lines in a time range.
 func (s *metadataSearch) addCounted(ctx context.Context, within model.Interval) error {
-	// The range of a metric query includes its end, but not its start.
-	text := fmt.Sprintf("sum by (%s) (count_over_time(%s [%dns]))", s.name, s.query, within.End-within.Start)
-	expr, err := syntax.Parse(text)
-	if err != nil {
-		return err
-	}
-	last := within.End - 1
-	res, err := s.q.Query(ctx, engine.MetricRequest{
-		Query:   engine.Query{Expr: expr, Text: text, Start: last, End: last},
-		Instant: true,
-	})
-	if err != nil {
-		return err
-	}
-	Warn(ctx, res.Warnings...)
-
-	vector, _ := res.Value.(engine.Vector)
+	vector, err := s.q.countLinesBy(ctx, s.name, s.query, within)
 	for _, series := range vector {
 		if err := s.add(series.Labels.Get(s.name)); err != nil {
 			return err
 		}
 	}
-	return nil
+	return err
+}
+
+// countLinesBy counts the lines of a query in a time range by a name, or all together if the name is empty.
+func (q *Querier) countLinesBy(
+	ctx context.Context, name string, query *syntax.LogQuery, within model.Interval,
+) (engine.Vector, error) {
+	// The range of a metric query includes its end, but not its start.
+	text := fmt.Sprintf("sum by (%s) (count_over_time(%s [%dns]))", name, query, within.End-within.Start)
+	expr, err := syntax.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	last := within.End - 1
+	res, err := q.Query(ctx, engine.MetricRequest{
+		Query:   engine.Query{Expr: expr, Text: text, Start: last, End: last},
+		Instant: true,
+	})
+	if err != nil {
+		return nil, err
+	}
+	Warn(ctx, res.Warnings...)
+	vector, _ := res.Value.(engine.Vector)
+	return vector, nil
 }
 
 // valueBytes is about what a value takes besides its text.

@@ -211,3 +211,26 @@ func TestValuesOfALabelFetchNoChunksOfLoki(t *testing.T) {
 		})
 	}
 }
+
+func TestValuesOfALabelReadNoLinesWithoutIt(t *testing.T) {
+	src := &selectionCounter{Queryable: enginetest.New(enginetest.Options{Described: halfDescribed.Described})}
+	for i := range int64(100) {
+		src.addWithMetadata("a", i*second+i*1001, "user", "u")
+	}
+	const at = 50*second + 7
+	src.addWithMetadata("b", at, "pod", "p")
+	f := newFront(t, nil)
+	f.use(t, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) {
+		d.Stored, d.Caches = src, querier.Caches{}
+	}, labelOfTheDay{src})
+
+	values, warnings := valuesOf(t, f.q, "pod", `{app="a"}`, 10*second+5, 90*second)
+	require.Empty(t, values)
+	require.Empty(t, warnings)
+	require.Zero(t, src.Opened.Load()+src.Read.Load())
+
+	for start, want := range map[int64][]string{at - 1: nil, at: {"p"}, at + 1: nil} {
+		values, _ = valuesOf(t, f.q, "pod", `{app="b"}`, start, start+1)
+		require.Equal(t, want, values)
+	}
+}
