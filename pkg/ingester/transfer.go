@@ -6,6 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"logstore/internal/iolock"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
@@ -13,11 +16,15 @@ import (
 	"logstore/pkg/push/writeapi"
 )
 
-// Transfer stores streams on other members, regardless of limits. When it returns nil they are durable there.
+// Transfer stores streams on other members, regardless of limits. When it returns nil they are durable there. It is
+// called concurrently.
 type Transfer func(ctx context.Context, tenant string, streams []writeapi.Stream) error
 
 // transferBytes is the approximate size of one call.
 const transferBytes = 1 << 20
+
+// transfersAtOnce is the number of concurrent calls. Each waits for the logs of several peers.
+const transfersAtOnce = 8
 
 // transferLimits are the limits of transferred entries, which were validated when they were pushed.
 var transferLimits = &limits.Limits{UnorderedWrites: true}
@@ -31,23 +38,33 @@ func (f *flusher) transferOut() error {
 	ctx, cancel := context.WithTimeout(context.Background(), f.cfg.ShutdownTimeout-f.cfg.ShutdownTimeout*2/3)
 	defer cancel()
 	begin, done, left := time.Now(), 0, 0
-	for k := range stripeCount {
-		for _, p := range f.streams.unflushed(k) {
-			err := ctx.Err()
-			if err == nil {
-				err = f.transferChunk(ctx, p)
-			}
-			if err != nil {
-				if left == 0 {
-					f.log.Warn("cannot transfer chunk to peer", "tenant", p.stream.tenant.name, "stream", p.stream.labels.String(), "err", err)
-				}
-				left++
-				continue
-			}
+	var mu iolock.Mutex // It guards the counts, and serializes the records of the log.
+	ended := func(p *memChunk, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if err == nil {
 			f.indexed([]*memChunk{p})
 			done++
+		} else if left++; left == 1 {
+			f.log.Warn("cannot transfer chunk to peer", "tenant", p.stream.tenant.name, "stream", p.stream.labels.String(), "err", err)
 		}
 	}
+	var group errgroup.Group
+	group.SetLimit(transfersAtOnce)
+	for k := range stripeCount {
+		// The chunks of a stream are in one stripe, and so keep their order.
+		group.Go(func() error {
+			for _, p := range f.streams.unflushed(k) {
+				err := ctx.Err()
+				if err == nil {
+					err = f.transferChunk(ctx, p)
+				}
+				ended(p, err)
+			}
+			return nil
+		})
+	}
+	_ = group.Wait() // The functions return nil.
 	f.metrics.transferred.Add(float64(done))
 	f.log.Info("transferred unflushed chunks to peers", "chunks", done, "left", left, "duration", time.Since(begin))
 	if left > 0 && !f.logs.enabled() {

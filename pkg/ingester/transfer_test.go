@@ -3,6 +3,8 @@ package ingester
 import (
 	"context"
 	"errors"
+	"strconv"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,9 +28,9 @@ func TestHandOver(t *testing.T) {
 		other := start(t, testConfig(t.TempDir()), store, nil)
 		defer other.end()
 		n := build(t, cfg, away, nil)
-		calls := 0
+		var calls atomic.Int64
 		n.flusher.transfer = func(ctx context.Context, tenant string, streams []writeapi.Stream) error {
-			calls++
+			calls.Add(1)
 			return other.TransferIn(ctx, tenant, streams)
 		}
 		n.run()
@@ -43,7 +45,7 @@ func TestHandOver(t *testing.T) {
 		// The other ingester has newer entries of the same stream.
 		other.push("t1", app("a", at(50*hour, "newer")))
 		n.end()
-		require.NotZero(t, calls)
+		require.NotZero(t, calls.Load())
 		want := append(expect("t1", append(streams, app("a", at(50*hour, "newer")))...), expect("t2", streams[0])...)
 		// The newer entry's chunk ends when older ones arrive, and may be in the store by now, or still in both.
 		got := append(inMemory(t, other.Ingester, "t1", "t2"), store.all(t)...)
@@ -51,6 +53,28 @@ func TestHandOver(t *testing.T) {
 		again := start(t, testConfig(dir), newMemStore(), nil)
 		defer again.end()
 		require.Empty(t, inMemory(t, again.Ingester, "t1", "t2"))
+	})
+}
+
+// TestHandOverToSlowPeers has calls that would take twice the time of a hand-over one after the other.
+func TestHandOverToSlowPeers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := testConfig(t.TempDir())
+		cfg.FlushOnShutdown, cfg.ShutdownTimeout = true, 3*time.Second
+		away := newMemStore()
+		away.putObject = func(context.Context, model.ChunkRef) error { return errors.New("the store is away") }
+		n := build(t, cfg, away, nil)
+		n.flusher.transfer = func(ctx context.Context, _ string, _ []writeapi.Stream) error {
+			time.Sleep(20 * time.Millisecond)
+			return ctx.Err()
+		}
+		n.run()
+		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
+		for i := range 100 {
+			n.push("t1", app(strconv.Itoa(i), at(1, "one")))
+		}
+		n.end()
+		require.False(t, n.HasUnflushed())
 	})
 }
 
