@@ -52,7 +52,7 @@ type peerHome struct {
 }
 
 // separateFor is how long a peer with its own directory is expected back.
-const separateFor = time.Hour
+const separateFor = 5 * time.Minute
 
 // noteSeparate notes the peers that have another directory for a kind of state, and forgets those that are long gone.
 func (u *unsharedState) noteSeparate(h *home.Home, peers []string) {
