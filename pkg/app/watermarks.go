@@ -39,8 +39,8 @@ var callAwaitRestart = cluster.Call[uint64, cluster.None]{
 
 // announceHandOver tells the peers of a stopping member whether its hand-over needs a repair.
 func (a *App) announceHandOver(ctx context.Context) {
-	handedOver := a.watermarks.HandedOver() != nil
-	if handedOver && a.ledger.TransfersAreReplicated() && a.watermarks.Empty() {
+	handedOver, mayReturn := a.watermarks.HandedOver() != nil, !a.stopping.final.Load()
+	if handedOver && mayReturn && a.ledger.TransfersAreReplicated() && a.watermarks.Empty() {
 		callAwaitRestart.Ask(ctx, a.members, cluster.Answering, a.ring.Self().Incarnation)
 		return
 	}

@@ -140,10 +140,10 @@ func (r *Repairer) begin(losses []loss) {
 	}
 }
 
-// due returns the pending losses that do not wait for the end of a pause.
+// due returns the pending losses that wait neither for the end of a pause nor for a restart.
 func (r *Repairer) due() []loss {
 	return slices.DeleteFunc(r.pending(), func(lost loss) bool {
-		return lost.at.After(r.cutoff) && time.Now().Before(r.pauses[lost.member].until)
+		return lost.at.After(r.cutoff) && (lost.postponed || time.Now().Before(r.pauses[lost.member].until))
 	})
 }
 

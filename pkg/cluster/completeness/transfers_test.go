@@ -38,7 +38,7 @@ func TestRepairWaitsAfterAReplicatedHandOver(t *testing.T) {
 				c.handOver("b")
 				pass(time.Minute)
 				require.Zero(t, s.flushes())
-				require.Empty(t, s.exposed())
+				require.Equal(t, StateRemoved, s.exposed(), "a second missing member would cause warnings")
 
 				test.next(c)
 				pass(time.Minute)
