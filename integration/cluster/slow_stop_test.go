@@ -26,7 +26,8 @@ func TestSlowStopMakesNoPeerFlush(t *testing.T) {
 		a.Watch(c.URLs()...)
 		for n := range streams {
 			harness.Send(t, slow.URL+"/loki/api/v1/push", "application/json", fmt.Sprintf(
-				`{"streams":[{"stream":{"app":"slow","n":"%d"},"values":[["%d","a line"]]}]}`, n, time.Now().UnixNano()))
+				`{"streams":[{"stream":{"app":"slow","n":"%d"},"values":[["%d","a line"]]}]}`,
+				n, time.Now().UnixNano()))
 		}
 
 		c.Way.Break(faultproxy.Rule{Method: http.MethodPut, PathPrefix: "/loki-chunks/fake/", Fault: faultproxy.Hang()})
