@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"logstore/internal/shortcut"
 )
 
 const (
@@ -118,6 +120,10 @@ func TestIsolated(t *testing.T) {
 		if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, ""); err != nil {
 			t.Fatal(err)
 		}
+	}
+	// This has an effect only with the build tag shortcuts. The other half of the histories reaches all shortcuts.
+	if h.Seed%2 == 1 {
+		assert.NoError(t, shortcut.SwitchOff(shortcut.Draw(h.Seed)...))
 	}
 	t.Chdir(dir)
 	synctest.Test(t, func(*testing.T) {

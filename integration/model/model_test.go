@@ -106,7 +106,7 @@ func runSeeds(
 		counts = map[string]int{}
 		wg     sync.WaitGroup
 	)
-	for seed := range difftest.Seeds(t, envSeed, histories) {
+	for seed := range difftest.DistinctSeeds(t, envSeed, histories) {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()

@@ -11,4 +11,15 @@
 // own, so it fails for a new shortcut until its histories reach that shortcut.
 //
 // The counts are no metrics: they have no stable names, and all stores of a process share them.
+//
+// A Switch turns a shortcut off, but only in a build with the tag shortcuts:
+//
+//	var talliesSwitch = shortcut.NewSwitch("tallies")
+//
+//	if talliesSwitch.Off() {
+//		return false
+//	}
+//
+// The random comparisons then repeat some rounds with drawn switches, which shows that no answer depends on a shortcut
+// or on a combination of them. bench/shortcuts.py measures what each one gains.
 package shortcut

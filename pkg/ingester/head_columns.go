@@ -18,7 +18,10 @@ import (
 // minPieceSize is the size below which a piece is always absorbed. Each piece repeats the names of the metadata.
 const minPieceSize = 8 << 10
 
-var byKeptHeadColumns = shortcut.New("head: has its columns from an earlier query")
+var (
+	byKeptHeadColumns = shortcut.New("head: has its columns from an earlier query")
+	headColumnsSwitch = shortcut.NewSwitch("head-columns")
+)
 
 // headColumns are the columns of one head. The stream's lock guards them.
 type headColumns struct {
@@ -63,7 +66,7 @@ type headToDescribe struct {
 // headToDescribeLocked returns the zero value for an empty head.
 func (p *memChunk) headToDescribeLocked() headToDescribe {
 	text, block := p.headLocked()
-	if len(text) == 0 {
+	if len(text) == 0 || headColumnsSwitch.Off() {
 		return headToDescribe{}
 	}
 	h := p.summaries.ensureColumns(block)

@@ -26,6 +26,9 @@ const (
 	filterDelay = int64(time.Second)
 )
 
+// Without head filters, a search scans all runs in its time range.
+var headFiltersSwitch = shortcut.NewSwitch("head-filters")
+
 // headFilters are the filters of one head. The stream's lock guards them.
 type headFilters struct {
 	// block is the number of the head block, or -1 for batches.
@@ -145,7 +148,7 @@ func (p *memChunk) headMayContainLocked(predicates []skipindex.Predicate, first 
 	if h := p.summaries.filtersOf(block); h != nil {
 		for k := range h.runs {
 			run := &h.runs[k]
-			isCandidate := run.newest >= first && run.filter.MayContain(predicates)
+			isCandidate := run.newest >= first && (headFiltersSwitch.Off() || run.filter.MayContain(predicates))
 			if isCandidate && skipindex.TextMayContain(text[from:run.end], predicates, byValues) {
 				return true
 			}

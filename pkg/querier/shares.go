@@ -33,7 +33,7 @@ func (r *request) sharesOf(ctx context.Context, p engine.Request) shares {
 // sharesOfSelectors is sharesOf for what a run reads.
 func (r *request) sharesOfSelectors(ctx context.Context, selectors [][]*labels.Matcher, read model.Interval) shares {
 	s, divide := r.spread, r.q.deps.Peers.Shares
-	if divide == nil || s == nil || !s.sharded {
+	if divide == nil || s == nil || !s.sharded || sharesSwitch.Off() {
 		return nil
 	}
 	// In a query of several tenants, streams have a label that their holders do not know, and so other hashes.

@@ -9,3 +9,8 @@ var (
 	joinedLogs         = shortcut.New("members: lines joined from parts")
 	totalledVolumes    = shortcut.New("volume: stream counted by the totals of its chunks")
 )
+
+var (
+	chunkTotalsSwitch = shortcut.NewSwitch("chunk-totals")
+	sharesSwitch      = shortcut.NewSwitch("shares")
+)

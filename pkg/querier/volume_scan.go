@@ -110,6 +110,9 @@ func (t *volumeScan) finish() {
 // addTotalled resets the scan, and counts a whole stream by the totals of its chunks. That takes less time than passing
 // it to a worker. It reports false if a chunk has no totals, overlaps another one, or does not lie in one step.
 func (t *volumeScan) addTotalled(chunks []logql.LazyChunk, limits engine.Limits) bool {
+	if chunkTotalsSwitch.Off() {
+		return false
+	}
 	before := int64(math.MinInt64)
 	for k, c := range chunks {
 		totalled, ok := c.(logql.TotalledChunk)

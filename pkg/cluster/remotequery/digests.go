@@ -14,7 +14,11 @@ import (
 // its own memory, and the member leaves out the streams with the same digest. If the caller holds most of another
 // stream, it gets only the slices of the member's chunks, and asks for the entries of those that differ (slices.go).
 
-var agreedChunks = shortcut.New("members: chunk left out by its digest")
+var (
+	agreedChunks = shortcut.New("members: chunk left out by its digest")
+	// Without differences, a member sends matches or blocks of each stream whose digest differs.
+	differencesSwitch = shortcut.NewSwitch("differences")
+)
 
 const (
 	// A caller holds most of a stream if it lacks no more than it has, give or take fewBytes, and at most manyBytes.
@@ -123,7 +127,7 @@ func (e *selectEncoder) findMostlyHeld(chunks []logql.LazyChunk) {
 	e.mostlyHeld = groups[:0]
 	for _, group := range groups {
 		held := e.held[group.Group]
-		if held == nil {
+		if held == nil || differencesSwitch.Off() {
 			continue
 		}
 		// The caller may hold as many bytes of another time, if the stream has moved on the ring.

@@ -22,12 +22,15 @@ import (
 // chunks. Matches are entries as they are stored, and the caller runs the whole query over them. So duplicates among
 // replicas, delete requests and the lookback are handled as for any other chunk.
 
-var filtersPushedDown = shortcut.New("members: filter pushed down")
+var (
+	filtersPushedDown    = shortcut.New("members: filter pushed down")
+	filterPushdownSwitch = shortcut.NewSwitch("filter-pushdown")
+)
 
 // filterQuery returns a query with the leading stages of a selection that a member can apply, or "" if they filter
 // nothing. Its selector has no meaning.
 func filterQuery(sel logql.Selection) string {
-	if sel.WholeBlocks {
+	if sel.WholeBlocks || filterPushdownSwitch.Off() {
 		return ""
 	}
 	filters := 0

@@ -16,7 +16,10 @@ import (
 // maxInPlace is the size up to which filtering the lines of a block costs no more than finding its columns.
 const maxInPlace = 4 << 10
 
-var blocksInPlace = shortcut.New("block: read in the cache of copies")
+var (
+	blocksInPlace    = shortcut.New("block: read in the cache of copies")
+	tinyChunksSwitch = shortcut.NewSwitch("tiny-chunks")
+)
 
 // copiedIndex is the block index of a chunk whose only block may be in a cache, uncompressed.
 type copiedIndex interface {
@@ -35,7 +38,7 @@ func (p *Planner) excludesTiny(stream labels.Labels, c *Chunk) bool {
 	if p.needs.Detail != Entries || p.needs.Pipeline == nil || !p.needs.Pipeline.FiltersLines() {
 		return false
 	}
-	if _, stored := c.Ref(); !stored {
+	if _, stored := c.Ref(); !stored || tinyChunksSwitch.Off() {
 		return false
 	}
 	if stats, ok := c.BlockStats(); !ok || stats.Blocks != 1 || stats.LineBytes > skipindex.MaxTinyBytes {
@@ -47,6 +50,9 @@ func (p *Planner) excludesTiny(stream labels.Labels, c *Chunk) bool {
 
 // readsInPlace reports whether the query scans tiny blocks where they are cached.
 func (n *Needs) readsInPlace() bool {
+	if tinyChunksSwitch.Off() {
+		return false
+	}
 	return n.Detail == Samples && (n.Columns == nil || !n.Columns.hasSlowStage())
 }
 

@@ -10,6 +10,9 @@ import (
 // a count and for a least or greatest value, if only one column has values. It reports false, having added nothing, if
 // the entries must be visited one by one.
 func (w *worker) addTally(b *binding, s *blockplan.Step, j int) bool {
+	if talliesSwitch.Off() {
+		return false
+	}
 	k, ok := w.onlyColumn(s)
 	if ok && w.fields.Columns[k].ReadsFloats() && column.IsDecimals(s.Columns[k].Data) {
 		return false // Finding the distinct values would take longer than visiting the entries.

@@ -203,7 +203,7 @@ func workersCanRead(plan *blockplan.Plan) bool {
 // isResident reports whether the block of a step has been read, or can be without waiting.
 func isResident(s *blockplan.Step) bool {
 	index, ok := s.Index.(logql.ResidentIndex)
-	return s.Block != nil || (ok && index.Resident(s.Number))
+	return s.Block != nil || (ok && !residentBlocksSwitch.Off() && index.Resident(s.Number))
 }
 
 // fetch plans a chunk unless begin has done so, and fetches the blocks that the plan needs.

@@ -50,7 +50,7 @@ type logCache struct {
 
 // newLogCache returns nil if the run does not use the cache.
 func (r *logRun) newLogCache(ctx context.Context) *logCache {
-	if r.q.blocks == nil || r.req.Thinning != nil || r.req.Interval > 0 {
+	if r.q.blocks == nil || r.req.Thinning != nil || r.req.Interval > 0 || decodedBlocksSwitch.Off() {
 		return nil
 	}
 	c := &logCache{View: r.q.blocks.View(), fetches: logql.FetchStatsOf(ctx)}

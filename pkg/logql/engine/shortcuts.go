@@ -25,6 +25,14 @@ var (
 	blocksWithoutError = shortcut.New("block: parsed up to the required labels, as no line has an error")
 )
 
+var (
+	uniqueLabelSwitch    = shortcut.NewSwitch("unique-label")
+	decodedBlocksSwitch  = shortcut.NewSwitch("decoded-blocks")
+	prefetchSwitch       = shortcut.NewSwitch("prefetch")
+	talliesSwitch        = shortcut.NewSwitch("tallies")
+	residentBlocksSwitch = shortcut.NewSwitch("resident-blocks")
+)
+
 // countRewrites counts how a plan differs from the query as it is written.
 func (p *rangePlan) countRewrites() {
 	byPlacement[p.placement].Taken(1)

@@ -108,7 +108,7 @@ const prefetchStreams = 128
 
 // prefetch must be called for each stream in turn, before the planner counts or excludes its chunks.
 func (q *query) prefetch(streams []*stream, i int, pipe *pipeline.Pipeline) {
-	if i%prefetchStreams != 0 || len(streams) < prefetchStreams {
+	if i%prefetchStreams != 0 || len(streams) < prefetchStreams || prefetchSwitch.Off() {
 		return
 	}
 	q.prefetching = q.prefetching[:0]

@@ -42,6 +42,9 @@ type placedChunk struct {
 
 // reduceCovers implements logql.Stream.Reduce.
 func (c *comparison) reduceCovers(chunks []logql.LazyChunk) []logql.LazyChunk {
+	if coversSwitch.Off() {
+		return chunks
+	}
 	var open logql.ReplicaChunk
 	newest := int64(math.MinInt64)
 	for _, lazy := range chunks {

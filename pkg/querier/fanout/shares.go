@@ -61,7 +61,7 @@ func (m *Members) Shares(
 	}
 	id, _ := tenant.ID(ctx) // Without a tenant, the query fails.
 	key := sharesKey(id, selections, peers, spread)
-	if shares, ok := m.shares.get(key); ok {
+	if shares, ok := m.shares.get(key); ok && !recentSharesSwitch.Off() {
 		reusedShares.Taken(1)
 		return shares
 	}

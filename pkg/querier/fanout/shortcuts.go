@@ -12,3 +12,9 @@ var (
 	reusedShares       = shortcut.New("members: shares of a recent query")
 	skippedMembers     = shortcut.New("members: skipped after a survey")
 )
+
+var (
+	recentSharesSwitch = shortcut.NewSwitch("recent-shares")
+	coversSwitch       = shortcut.NewSwitch("covers")
+	descriptionsSwitch = shortcut.NewSwitch("descriptions")
+)

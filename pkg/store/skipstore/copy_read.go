@@ -149,7 +149,7 @@ func (s *Store) copyAmong(
 		crowded = crowded || misses == manyCopies
 		return misses <= requests<<b.downloads.Load()
 	})
-	if crowded && batch != nil {
+	if crowded && batch != nil && !copyReadaheadSwitch.Off() {
 		s.readCopiesAhead(ctx, ref, batch)
 	}
 	for _, b := range others {

@@ -8,6 +8,7 @@ import (
 
 	"logstore/internal/mapped"
 	"logstore/internal/membudget"
+	"logstore/internal/shortcut"
 	"logstore/pkg/format/copies"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
@@ -24,6 +25,8 @@ const (
 	// maxCopiesAhead bounds the bundles that are read ahead at a time, and maxCopiesAheadBytes their sizes.
 	maxCopiesAhead, maxCopiesAheadBytes = 16, minDownloadedBytes / 3
 )
+
+var copyReadaheadSwitch = shortcut.NewSwitch("copy-readahead")
 
 // readCopiesAhead starts downloading the bundles of copies of a batch that are nearest to a chunk, as far as the
 // memory budget has room. The goroutines end with the context.

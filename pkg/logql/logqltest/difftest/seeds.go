@@ -6,14 +6,49 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/shortcut"
 	"logstore/internal/testseed"
 	"logstore/internal/testshort"
 )
 
-// Seeds yields a seed for each round of a random test: a number of rounds, a few of them with -short, or as many as fit
-// into the duration LOGSTORE_SOAK. The environment variable repeats one round: its value is the seed that a failure
-// prints.
+// switchedEvery says which seeds get a second round: one in so many. Tests choose their variants by smaller remainders.
+const switchedEvery = 5
+
+// Seeds is DistinctSeeds for a test that runs its rounds in this process, and beside no other test. With the build tag
+// shortcuts, some seeds get a second round, in which the shortcuts that the seed draws are off.
 func Seeds(t testing.TB, variable string, rounds int) iter.Seq[uint64] {
+	t.Helper()
+	seeds := DistinctSeeds(t, variable, rounds)
+	return func(yield func(uint64) bool) {
+		for seed := range seeds {
+			if !yield(seed) {
+				return
+			}
+			if shortcut.Switchable && seed%switchedEvery == 1 && !switchedRound(t, seed, yield) {
+				return
+			}
+		}
+	}
+}
+
+func switchedRound(t testing.TB, seed uint64, round func(uint64) bool) bool {
+	off, failedBefore := shortcut.Draw(seed), t.Failed()
+	require.NoError(t, shortcut.SwitchOff(off...))
+	defer func() {
+		if t.Failed() && !failedBefore {
+			t.Logf("seed %d fails only with -tags shortcuts, which switches off %v", seed, off)
+		}
+		require.NoError(t, shortcut.SwitchOff())
+	}()
+	return round(seed)
+}
+
+// DistinctSeeds yields a seed for each round of a random test: a number of rounds, a few of them with -short, or as
+// many as fit into the duration LOGSTORE_SOAK. The environment variable repeats one round: its value is the seed that a
+// failure prints.
+func DistinctSeeds(t testing.TB, variable string, rounds int) iter.Seq[uint64] {
 	t.Helper()
 	seed, repeated := testseed.Named(t, variable)
 	until := time.Time{}
