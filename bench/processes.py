@@ -91,6 +91,7 @@ class Process:
         self.directory = run.directory / re.sub(r"\W+", "-", name)
         self.directory.mkdir()
         self.connections: dict[int, http.client.HTTPConnection] = {}
+        self.environment = {"AWS_EC2_METADATA_DISABLED": "true"}
         self.earlier_cpu_ms = 0.0
         self.known_peak_mb = 0.0
         # The lock keeps check from taking a stop for a death. child is None while the process is not meant to run.
@@ -99,7 +100,7 @@ class Process:
         run.processes.append(self)
 
     def start(self, command: list[str], memory_mib: int = 0) -> None:
-        environment = {**os.environ, "AWS_EC2_METADATA_DISABLED": "true"}
+        environment = {**os.environ, **self.environment}
         if memory_mib:
             environment["GOMEMLIMIT"] = f"{memory_mib}MiB"
         self.connections = {}

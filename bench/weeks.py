@@ -74,7 +74,7 @@ def job_run(job: str, start: int) -> tuple[Pod, list[Entry]]:
     return pod, [*pod.entries(start, end, 11), (end * SECOND + rng.randrange(1, SECOND), last)]
 
 
-def fill(ours: Logstore, theirs: VictoriaLogs, args: argparse.Namespace) -> None:
+def fill(ours: Logstore, others: list[Store], args: argparse.Namespace) -> None:
     period = DAY // FLUSHES_A_DAY
     for day in range(END - args.days * DAY, END, DAY):
         pods = [Pod(NAMESPACES[n % 3], f"app{n % 30}", n % 20) for n in range(args.pods)]
@@ -84,11 +84,9 @@ def fill(ours: Logstore, theirs: VictoriaLogs, args: argparse.Namespace) -> None
                 batch.append(job_run(f"job{n % 5}", start + n * (DAY - 120) // args.runs))
             for first in range(0, len(batch), STREAMS_OF_PUSH):
                 body = encode(batch[first:first + STREAMS_OF_PUSH])
-                ours.push(body)
-                theirs.push(body)
+                for store in ours, *others:
+                    store.push(body)
             ours.flush()
-    theirs.flush()
-    theirs.call("/internal/force_merge", b"")
 
 
 def compact(store: Logstore) -> None:
@@ -158,7 +156,9 @@ def compare(run: Run, args: argparse.Namespace) -> str:
     ours, theirs = Logstore(run, args, "logstore", [args.logstore], settings=SETTINGS), VictoriaLogs(run, args)
     ours.start()
     theirs.start()
-    fill(ours, theirs, args)
+    fill(ours, [theirs], args)
+    theirs.flush()
+    theirs.call("/internal/force_merge", b"")
     ours.stop()
     ingest_ms, ingest_requests = ours.cpu_ms(), len(ours.bucket_requests)
     print(f"ingest: {ingest_ms:.0f} ms; {ours.bucket.describe_requests()}", flush=True)

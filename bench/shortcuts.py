@@ -1,0 +1,265 @@
+#!/usr/bin/env python3
+"""Measures what each shortcut of the read path gains, on the loads of the other benchmarks.
+
+It needs a binary with the build tag shortcuts. The same processes answer each question with all shortcuts and without
+one of them, in turn, and the answers must be equal. Results are not cached. Each figure is the median CPU time of all
+members. A row has the sum over the questions, and the question that gains most. Linux only.
+"""
+import argparse
+import collections
+import functools
+import itertools
+import json
+import statistics
+import sys
+import time
+import typing
+import urllib.parse
+import urllib.request
+from collections.abc import Callable
+
+import dashboard_lines
+import dashboard_queries
+import export
+import live
+import weeks
+from pods import ALL, SHOP, encode_entry, encode_streams, label_text, rng
+from processes import Run, new_run
+from recent import HOUR, SECOND
+from stores import Config, Logstore, Question, merged, print_header, program
+
+CACHES = "results", "label_results", "volume_results", "index_stats_results"
+UNCACHED: Config = {
+    "query_range": {f"cache_{name}": False for name in CACHES},
+    "limits_config": {"max_query_series": 5000, "per_stream_rate_limit": "1GB", "per_stream_rate_limit_burst": "1GB"},
+}
+# The second query builds the missing columns, and the third finds them.
+WARM_UP_ROUNDS = 3
+# Cheaper questions are too noisy to be named.
+LEAST_MS = 2
+
+# A response is parsed when it is called, because that takes longer than most questions.
+Response = Callable[[], object]
+Questions = dict[str, Callable[[], Response]]
+
+
+class Cost(typing.NamedTuple):
+    cpu_ms: float
+    elapsed_ms: float
+    requests: float
+
+
+class Switchable(Logstore):
+    """Members whose shortcuts can be switched off. The last ones may be readers."""
+
+    def __init__(self, run: Run, args: argparse.Namespace, members: int = 1, readers: int = 0,
+                 settings: Config | None = None) -> None:
+        super().__init__(run, args, "logstore", [args.logstore] * (members + readers), min(members, 2),
+                         settings=merged(UNCACHED, settings or {}))
+        self.writers, self.readers = self.members[:members], self.members[members:]
+        for member in self.members:
+            member.environment["LOGSTORE_SHORTCUTS_PORT"] = str(run.free_port())
+
+    def configuration(self, number: int) -> Config:
+        target = {"target": "read"} if self.members[number] in self.readers else {}
+        return super().configuration(number) | target
+
+    def has_whole_ring(self) -> bool:
+        return all(member.call("/ring").count(b"ACTIVE") >= len(self.writers) for member in self.members)
+
+    def switch_off(self, names: list[str]) -> None:
+        query = urllib.parse.urlencode({"off": names}, doseq=True)
+        for member in self.members:
+            port = member.environment["LOGSTORE_SHORTCUTS_PORT"]
+            try:
+                urllib.request.urlopen(f"http://127.0.0.1:{port}/?{query}").close()
+            except OSError as error:
+                sys.exit(f"cannot switch off {names}: {error}. Check the names, and build with -tags shortcuts.")
+
+    def answer(self, question: Question, end: int) -> Response:
+        return functools.partial(self.parse, question, self.ask(question, end))
+
+    def questions(self, questions: list[Question], end: int) -> Questions:
+        return {question.name: functools.partial(self.answer, question, end) for question in questions}
+
+    def cost_of(self, ask: Callable[[], Response]) -> tuple[Cost, Response]:
+        """Asks each serving member once, and returns the mean cost and the first response."""
+        self.turns = itertools.count()
+        first_request, cpu_ms, began = len(self.bucket_requests), self.cpu_ms(), time.monotonic()
+        responses = [ask() for _ in self.serving]
+        requests = sum(request.kind != "other" for request in self.bucket_requests[first_request:])
+        total = self.cpu_ms() - cpu_ms, 1000 * (time.monotonic() - began), requests
+        return Cost(*(figure / len(responses) for figure in total)), responses[0]
+
+
+def measure(store: Switchable, load: str, switches: str, questions: Questions, cold: bool = False) -> None:
+    """Prints a row for each switch. A cold question goes to a new process without local files."""
+    names = [name for name in switches.split() if name in (store.args.only or [name])]
+    if not names:
+        return
+    costs: dict[tuple[str, str], list[Cost]] = collections.defaultdict(list)
+    for question, ask in questions.items():
+        store.switch_off([])
+        expected = [store.cost_of(ask)[1] for _ in range(1 if cold else WARM_UP_ROUNDS)][-1]()
+        for number in range(store.args.rounds):
+            # The order is random, so that garbage collections do not always meet the same switch.
+            for name in rng.sample(["", *names], 1 + len(names)):
+                if cold:
+                    store.stop()
+                    store.start()
+                store.switch_off(name.split())
+                cost, response = store.cost_of(ask)
+                if number == 0 and response() != expected:
+                    sys.exit(f"{load}, {question}: the answer differs without {name or 'any switch'}")
+                costs[name, question].append(cost)
+    store.switch_off([])
+
+    def medians(name: str) -> dict[str, Cost]:
+        return {question: Cost(*map(statistics.median, zip(*costs[name, question]))) for question in questions}
+
+    for name in names:
+        print_rows(f"{name} | {load}", medians(""), medians(name), store.args.all)
+
+
+def print_rows(title: str, on: dict[str, Cost], off: dict[str, Cost], each_question: bool) -> None:
+    def change(before: float, after: float) -> str:
+        return f"{before:,.1f} to {after:,.1f}: {after / before:.2f}" if before else f"0 to {after:,.0f}"
+
+    def gain(question: str) -> float:
+        return off[question].cpu_ms / max(on[question].cpu_ms, LEAST_MS)
+
+    total = change(*(sum(cost.cpu_ms for cost in costs.values()) for costs in (on, off)))
+    for question in list(on) if each_question else [max(on, key=gain)]:
+        print("|", " | ".join([title, total, question, *map(change, on[question], off[question])]), "|", flush=True)
+
+
+def recent_questions(store: Switchable, end: int) -> Questions:
+    """Returns the dashboard of live.py, a volume, and three totals whose range is too long for shares."""
+    def volume() -> Response:
+        response = store.call("/loki/api/v1/index/volume", query=ALL, start=end - 2 * HOUR, end=end + 60)
+        return lambda: json.loads(response)["data"]["result"]
+
+    of_a_day = [
+        Question("total of a day", "number", 24 * HOUR, f"sum(count_over_time({ALL} [1d]))", ""),
+        Question("a word in a day", "number", 24 * HOUR, f'sum(count_over_time({ALL} |= "refused" [1d]))', ""),
+        Question("paths of a day", "number", 24 * HOUR, f"sum by (path) (count_over_time({SHOP} | json [1d]))", ""),
+    ]
+    return store.questions(live.dashboard(HOUR) + of_a_day, end) | {"volume": volume}
+
+
+def new_agents(store: Switchable, pods: int, rate: int) -> live.Agents:
+    size = argparse.Namespace(pods=store.args.pods or pods, rate=rate * store.args.scale, minutes=60)
+    return live.Agents(store.run, size, [store])
+
+
+def cluster_load(run: Run, args: argparse.Namespace) -> None:
+    """The hour of live.py, with a rolling restart after 40 minutes."""
+    store = Switchable(run, args, args.members, readers=1)
+    store.members = store.serving = store.writers
+    store.start()
+    agents = new_agents(store, pods=500, rate=50)
+    agents.catch_up(20 * 60)
+    if not args.steady:
+        live.disturb(store, agents, "restart")
+    agents.catch_up(0)
+    live.warm_up([store], 60)
+    questions = recent_questions(store, agents.last_step())
+    switches = "shares recent-shares filter-pushdown descriptions"
+    measure(store, "cluster", f"differences covers {switches}", questions)
+
+    store.members, store.serving = store.writers + store.readers, store.readers
+    store.start()
+    measure(store, "cluster, asked at a reader", switches, questions)
+
+    if not args.steady:
+        store.members = store.serving = store.writers
+        store.flush()
+        live.warm_up([store], 60)
+        measure(store, "cluster, flushed", "covers", questions)
+
+
+def recent_load(run: Run, args: argparse.Namespace) -> None:
+    """An unflushed hour of many pods in one process."""
+    store = Switchable(run, args)
+    store.start()
+    agents = new_agents(store, pods=5000, rate=300)
+    agents.catch_up(0)
+    questions = recent_questions(store, agents.last_step())
+    measure(store, "recent", "chunk-totals head-filters head-columns resident-blocks", questions)
+
+
+def dashboards_load(run: Run, args: argparse.Namespace) -> None:
+    """The flushed hour of dashboards.py."""
+    store, end = Switchable(run, args), int(time.time()) // 60 * 60
+    store.start()
+    for first in range(end - HOUR, end, 30):
+        for name, write, instances in dashboard_lines.SERVICES:
+            times = sorted(rng.sample(range(first * SECOND, (first + 30) * SECOND), 1000 * args.scale))
+            store.push(encode_streams(
+                (label_text({"service_name": name, "instance": f"{name}-{n}"}),
+                 [encode_entry((ts, write(ts))) for ts in times[n::instances]]) for n in range(instances)))
+    store.flush()
+    panels = [Question(s.name, s.kind.replace("total", "number"), s.seconds, s.logql, "", 60 * (s.kind == "graph"))
+              for s in dashboard_queries.shapes()]
+    measure(store, "dashboards", "unique-label tallies", store.questions(panels, end))
+
+
+def export_load(run: Run, args: argparse.Namespace) -> None:
+    """The two downloads of export.py."""
+    store = Switchable(run, args)
+    store.start()
+    export.fill([store], argparse.Namespace(pods=args.pods or 200, lines=1000 * args.scale))
+    measure(store, "export", "decoded-blocks", {
+        "logstore query": lambda: export.by_command(args.logstore, store, ALL).copy,
+        "pages": lambda: export.by_pages(store, ALL).copy,
+    }, cold=True)
+
+
+def weeks_load(run: Run, args: argparse.Namespace) -> None:
+    """The cron jobs of weeks.py."""
+    store, days = Switchable(run, args, settings=weeks.SETTINGS), 14
+    store.start()
+    weeks.fill(store, [], argparse.Namespace(days=days, runs=500 * args.scale, pods=args.pods or 9, lines=400))
+    store.stop()
+    weeks.compact(store)
+    weeks.compact(store)  # The second time removes what the first has replaced.
+    store.bucket.delay_seconds = weeks.BUCKET_DELAY_SECONDS
+    store.start()
+    questions = store.questions(weeks.questions(days), weeks.END)
+    measure(store, "weeks", "prefetch tiny-chunks", questions)
+    of_jobs = {name: ask for name, ask in questions.items() if "jobs" in name}
+    measure(store, "weeks, cold", "copy-readahead tiny-chunks", of_jobs, cold=True)
+
+
+LOADS = {
+    "cluster": cluster_load,
+    "recent": recent_load,
+    "dashboards": dashboards_load,
+    "export": export_load,
+    "weeks": weeks_load,
+}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("logstore", type=program)
+    parser.add_argument("--load", choices=LOADS, action="append", help="by default all")
+    parser.add_argument("--only", action="append", metavar="SWITCH", help="by default all that a load was made for")
+    parser.add_argument("--all", action="store_true", help="print a row for each question")
+    parser.add_argument("--scale", type=int, default=1, help="so many times the lines; for weeks, the runs of jobs")
+    parser.add_argument("--pods", type=int, help="in place of the number that a load has")
+    parser.add_argument("--members", type=int, default=3)
+    parser.add_argument("--steady", action="store_true", help="leave out the rolling restart of the cluster")
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--schema", choices=["v11", "v13"], default="v11")
+    parser.set_defaults(memory=0)
+    args = parser.parse_args()
+
+    print_header("without", "load", "sum, CPU ms", "question", "CPU ms", "elapsed ms", "bucket requests")
+    for load in args.load or LOADS:
+        with new_run(keep=False) as run:
+            LOADS[load](run, args)
+
+
+if __name__ == "__main__":
+    main()
