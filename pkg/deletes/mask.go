@@ -2,6 +2,7 @@ package deletes
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"math"
 	"slices"
@@ -49,6 +50,16 @@ func (m *mask) Touches(b *skipindex.Block) bool {
 // Covers implements logql.Mask.
 func (m *mask) Covers(first, last int64) bool {
 	return slices.ContainsFunc(m.filters, func(f *Filter) bool { return f.Covers(first, last) })
+}
+
+// Key implements logql.Mask.
+func (m *mask) Key() string {
+	var key []byte
+	for _, f := range m.filters {
+		key = binary.AppendVarint(binary.AppendVarint(key, f.First), f.Last)
+		key = binary.AppendUvarint(key, f.pipeID)
+	}
+	return string(key)
 }
 
 // apply returns a chunk without the hidden entries of the blocks that touches accepts. Each block keeps its place, also

@@ -2,7 +2,6 @@ package deletes
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -11,7 +10,6 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
-	"logstore/pkg/model"
 )
 
 // maskedChunk is a chunk with a mask. It does not embed the stored chunk: each method decides what stays true when
@@ -47,32 +45,17 @@ func withMask(c logql.LazyChunk, stream labels.Labels, filters []*Filter) logql.
 // Key implements logql.LazyChunk. All copies of a stored chunk get the same filters, so only one of them is read.
 func (c *maskedChunk) Key() string { return c.stored.Key() }
 
-// AddOther passes another copy to a chunk that can fail over to it.
-func (c *maskedChunk) AddOther(other logql.LazyChunk) {
-	if replicated, ok := c.stored.(interface{ AddOther(logql.LazyChunk) }); ok {
-		replicated.AddOther(other)
-	}
-}
+// AddOther implements logql.LazyChunk. The mask also applies to the entries of a failover.
+func (c *maskedChunk) AddOther(other logql.LazyChunk) { c.stored.AddOther(other) }
+
+// Replica implements logql.LazyChunk. A replica has the hidden entries, too.
+func (*maskedChunk) Replica() logql.ReplicaChunk { return nil }
 
 // Bounds implements logql.LazyChunk.
 func (c *maskedChunk) Bounds() (first, last int64) { return c.stored.Bounds() }
 
-// Ref implements logql.LazyChunk. The object in the bucket has the hidden entries, too.
-func (c *maskedChunk) Ref() (ref model.ChunkRef, ok bool) { return ref, false }
-
-// MaskedRef implements logql.MaskedRef.
-func (c *maskedChunk) MaskedRef() (ref model.ChunkRef, mask string, ok bool) {
-	var text []byte
-	for _, f := range c.mask.filters {
-		text = binary.AppendVarint(binary.AppendVarint(text, f.First), f.Last)
-		text = binary.AppendUvarint(text, f.pipeID)
-	}
-	ref, ok = c.stored.Ref()
-	if stored, hasMask := c.stored.(logql.MaskedRef); hasMask {
-		ref, mask, ok = stored.MaskedRef()
-	}
-	return ref, mask + ":" + string(text), ok
-}
+// Identity implements logql.LazyChunk.
+func (c *maskedChunk) Identity() logql.Identity { return c.stored.Identity().Under(&c.mask) }
 
 // Mask implements logql.LazyChunk.
 func (c *maskedChunk) Mask() logql.Mask { return &c.mask }
@@ -102,7 +85,7 @@ func (c *maskedChunk) BlockIndex(
 	if index == nil || err != nil {
 		return nil, err
 	}
-	return &maskedIndex{BlockIndex: index, mask: &c.mask}, nil
+	return &maskedIndex{stored: index, mask: &c.mask}, nil
 }
 
 // CachedBlockIndex implements logql.LazyChunk.
@@ -111,28 +94,25 @@ func (c *maskedChunk) CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) 
 	if index == nil {
 		return nil
 	}
-	return &maskedIndex{BlockIndex: index, mask: &c.mask}
+	return &maskedIndex{stored: index, mask: &c.mask}
 }
-
-// IndexSize implements logql.LazyChunk. The size in the index is an estimate. It is withheld even if the mask is known
-// to miss the chunk, because otherwise a volume would change with the contents of the cache.
-func (c *maskedChunk) IndexSize() (kb, entries uint32, ok bool) { return 0, 0, false }
-
-// Count implements logql.LazyChunk. It replaces a skip index that is not in memory, and without that skip index the
-// mask may touch any entry.
-func (c *maskedChunk) Count() (entries int, ok bool) { return 0, false }
 
 // AsBlock implements logql.LazyChunk. The planner finds the blocks that the mask misses, and uses their bounds.
 func (c *maskedChunk) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
 
-// BlockStats implements logql.LazyChunk, if the skip index in memory shows that the mask misses the chunk.
-func (c *maskedChunk) BlockStats() (skipindex.Stats, bool) {
+// Sizes implements logql.LazyChunk. It has only BlockStats, and only if the skip index in memory shows that the mask
+// misses the chunk. Estimates are withheld even then, because otherwise a volume would change with the contents of the
+// cache. The other exact sizes replace a skip index, and without one the mask may touch any entry.
+func (c *maskedChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind != logql.BlockStats {
+		return logql.Sizes{}
+	}
 	for _, f := range c.mask.filters {
 		if _, misses := c.stored.CanSkip(c.mask.predicates(f), f.First, f.Last); !misses {
-			return skipindex.Stats{}, false
+			return logql.Sizes{}
 		}
 	}
-	return c.stored.BlockStats()
+	return c.stored.Sizes(kind)
 }
 
 // CanSkip implements logql.LazyChunk. What no stored entry meets, no visible entry meets.
@@ -154,16 +134,37 @@ func (c *maskedChunk) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.
 
 // maskedIndex describes the stored blocks of a chunk, and reads them without their hidden entries.
 type maskedIndex struct {
-	logql.BlockIndex
-	mask *mask
+	stored logql.BlockIndex
+	mask   *mask
 }
 
 // Read implements logql.BlockIndex.
 func (x *maskedIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
-	stored, err := x.BlockIndex.Read(ctx, blocks, opts)
+	stored, err := x.stored.Read(ctx, blocks, opts)
 	if err != nil {
 		return nil, err
 	}
 	described := x.Blocks()
 	return x.mask.apply(ctx, stored, func(k int) bool { return x.mask.Touches(&described[blocks[k]]) })
 }
+
+// Blocks implements logql.BlockIndex.
+func (x *maskedIndex) Blocks() []skipindex.Block { return x.stored.Blocks() }
+
+// Size implements logql.BlockIndex.
+func (x *maskedIndex) Size(block int) int { return x.stored.Size(block) }
+
+// Sum implements logql.BlockIndex.
+func (x *maskedIndex) Sum(block int) (sum uint32, length int, ok bool) { return x.stored.Sum(block) }
+
+// Texts implements logql.BlockIndex.
+func (x *maskedIndex) Texts() int { return x.stored.Texts() }
+
+// Resident implements logql.BlockIndex. Applying the mask waits for a slot of the CPU pool.
+func (*maskedIndex) Resident(int) bool { return false }
+
+// Release implements logql.BlockIndex. Read may have replaced the stored block.
+func (*maskedIndex) Release(int, *chunk.Block) {}
+
+// CachedBlock implements logql.BlockIndex. The cached block has the hidden entries, too.
+func (*maskedIndex) CachedBlock(*mapped.Pins) *chunk.Block { return nil }

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/logql"
 )
 
 // Pushes do not count a chunk whose entries have attributes or arrive out of order (chunkTotals): each chunk would need
@@ -22,7 +21,7 @@ type recounted struct {
 	// counted is set once the parts were counted. unique is set if they have no entry twice; totals are valid then.
 	counted bool
 	unique  bool
-	totals  logql.Totals
+	totals  entryTotals
 }
 
 const unknownTexts = -1
@@ -38,7 +37,7 @@ func (p *memChunk) keepBatchTexts(size, texts int) {
 }
 
 // recount returns the totals of a chunk, unless it may have duplicates or its texts are not known.
-func (p *memChunk) recount() (_ logql.Totals, ok bool) {
+func (p *memChunk) recount() (_ entryTotals, ok bool) {
 	p.stream.mu.Lock()
 	r := recounted{size: p.size, batchTexts: unknownTexts}
 	if kept := p.summaries.recountAt(p.size); kept != nil {
@@ -53,14 +52,14 @@ func (p *memChunk) recount() (_ logql.Totals, ok bool) {
 
 	parts := content.batchParts()
 	if content.awaitsDescription() || (parts > 1 && r.batchTexts == unknownTexts) {
-		return logql.Totals{}, false
+		return entryTotals{}, false
 	}
 	sum := content.sumParts()
 	if parts <= 1 {
 		r.batchTexts = sum.lastTexts
 	}
 	sum.Bytes += int64(r.batchTexts + (&chunk.Chunk{Blocks: content.blocks}).Texts())
-	done := &recounted{size: r.size, counted: true, unique: !sum.mayRepeat && sum.Entries > 0, totals: sum.Totals}
+	done := &recounted{size: r.size, counted: true, unique: !sum.mayRepeat && sum.Entries > 0, totals: sum.entryTotals}
 
 	p.stream.mu.Lock()
 	defer p.stream.mu.Unlock()
@@ -87,7 +86,7 @@ func (c *contentSnapshot) awaitsDescription() bool {
 
 // partSum adds up the parts of a chunk in the order of their arrival. Its Bytes lack the texts.
 type partSum struct {
-	logql.Totals
+	entryTotals
 	// mayRepeat is set if a part may have an entry twice, or does not begin after the parts before it.
 	mayRepeat bool
 	// lastTexts is chunk.Chunk.Texts of the last fragment or list of batches.
@@ -103,7 +102,7 @@ func (s *partSum) add(first, last int64, entries, size int, unique bool) {
 
 // sumParts adds up all parts of a snapshot that does not await a description.
 func (c *contentSnapshot) sumParts() partSum {
-	s := partSum{Totals: logql.Totals{First: math.MaxInt64, Last: math.MinInt64}}
+	s := partSum{entryTotals: entryTotals{First: math.MaxInt64, Last: math.MinInt64}}
 	for k := range c.fragments {
 		f := &c.fragments[k]
 		s.add(f.oldest, f.newest, int(f.entries), int(f.blockSize), f.section.index.Block(int(f.number)).Unique)

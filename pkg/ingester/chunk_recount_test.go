@@ -66,13 +66,13 @@ func TestRecountAgainstPlainReading(t *testing.T) {
 
 			for _, c := range n.chunks() {
 				kind := "at once"
-				totals, ok := c.(logql.TotalledChunk).Totals()
-				if !ok {
+				totals := c.Sizes(logql.Totals)
+				if !totals.Exact() {
 					c.CachedBlockIndex(nil, skipindex.Columns).Texts()
 					kind = "after a plan"
-					totals, ok = c.(logql.TotalledChunk).Totals()
+					totals = c.Sizes(logql.Totals)
 				}
-				if !ok {
+				if !totals.Exact() {
 					known["never"]++
 					continue
 				}

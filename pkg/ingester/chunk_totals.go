@@ -6,7 +6,6 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
-	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
 )
@@ -95,14 +94,20 @@ func (t *chunkTotals) texts() int {
 	return size
 }
 
-var _ logql.TotalledChunk = (*chunkView)(nil)
+// entryTotals are the fields of logql.Totals.
+type entryTotals struct {
+	First   int64
+	Last    int64
+	Entries int
+	Bytes   int64
+}
 
-// Totals implements logql.TotalledChunk.
-func (v *chunkView) Totals() (_ logql.Totals, ok bool) {
+// totals reads nothing but memory. It may include entries that have arrived since Select.
+func (v *chunkView) totals() (_ entryTotals, ok bool) {
 	p := v.p
 	p.stream.mu.Lock()
 	t := &p.summaries.totals
-	totals := logql.Totals{First: p.first, Last: p.last, Entries: t.entries, Bytes: int64(t.size + t.texts())}
+	totals := entryTotals{First: p.first, Last: p.last, Entries: t.entries, Bytes: int64(t.size + t.texts())}
 	covered := t.covered == p.size
 	p.stream.mu.Unlock()
 	if covered || !v.selection.oneOfMany {

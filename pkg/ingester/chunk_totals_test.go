@@ -14,7 +14,8 @@ import (
 )
 
 // totalsOfEntries returns the totals of a chunk by reading it.
-func totalsOfEntries(t *testing.T, c logql.LazyChunk) (totals logql.Totals) {
+func totalsOfEntries(t *testing.T, c logql.LazyChunk) (totals logql.Sizes) {
+	totals.Accuracy = logql.Exact
 	whole, err := c.Open(t.Context())
 	require.NoError(t, err)
 	totals.First, totals.Last, _ = whole.Bounds()
@@ -70,8 +71,8 @@ func TestTotalsAgainstPlainReading(t *testing.T) {
 		}
 
 		for _, c := range n.chunks() {
-			totals, ok := c.(logql.TotalledChunk).Totals()
-			if !ok {
+			totals := c.Sizes(logql.Totals)
+			if !totals.Exact() {
 				unknown++
 				continue
 			}

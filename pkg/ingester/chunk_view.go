@@ -43,8 +43,22 @@ func (v *chunkView) Key() string { return v.key }
 // Bounds returns the time range of the entries at the time of Select.
 func (v *chunkView) Bounds() (first, last int64) { return v.first, v.last }
 
-// Size returns the approximate size of the entries in bytes.
-func (v *chunkView) Size() int { return v.size }
+// Replica implements logql.LazyChunk.
+func (v *chunkView) Replica() logql.ReplicaChunk { return v }
+
+// Sizes implements logql.LazyChunk.
+func (v *chunkView) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind == logql.MemorySize {
+		return logql.Sizes{Bytes: int64(v.size), Accuracy: logql.Estimated}
+	}
+	if kind == logql.Totals {
+		if t, ok := v.totals(); ok {
+			stats := skipindex.Stats{First: t.First, Last: t.Last, Entries: t.Entries}
+			return logql.Sizes{Stats: stats, Bytes: t.Bytes, Accuracy: logql.Exact}
+		}
+	}
+	return logql.Sizes{}
+}
 
 // Open returns a snapshot of the chunk. Blocks are not copied; the lines of a small chunk are.
 func (v *chunkView) Open(ctx context.Context) (*chunk.Chunk, error) {

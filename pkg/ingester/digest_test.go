@@ -102,7 +102,7 @@ func TestReplicasAssembleOnlyWhatIsWanted(t *testing.T) {
 		wanted := model.Interval{Start: all.first + 11, End: all.first + 16}
 		streams, err := n.Select(ctx, logql.Selection{Interval: wanted})
 		require.NoError(t, err)
-		index, err := streams[0].Chunks[0].(logql.ReplicaChunk).ReplicaIndex(ctx)
+		index, err := streams[0].Chunks[0].Replica().ReplicaIndex(ctx)
 		require.NoError(t, err)
 		require.Len(t, index.Blocks(), 1)
 		require.Equal(t, 5, index.Blocks()[0].Entries)

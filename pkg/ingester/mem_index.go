@@ -3,6 +3,7 @@ package ingester
 import (
 	"context"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
@@ -185,15 +186,18 @@ func (x *memIndex) addTextsOfEntries(texts *textSet, block int) error {
 	return nil
 }
 
-// Resident implements logql.ResidentIndex.
+// Resident implements logql.BlockIndex.
 func (x *memIndex) Resident(block int) bool { return block >= len(x.fragments) }
 
-// Release implements logql.ResidentIndex. Only the blocks of batches are copies.
+// Release implements logql.BlockIndex. Only the blocks of batches are copies.
 func (x *memIndex) Release(block int, read *chunk.Block) {
 	if x.builtBlock(block) == nil {
 		read.Recycle()
 	}
 }
+
+// CachedBlock implements logql.BlockIndex.
+func (x *memIndex) CachedBlock(*mapped.Pins) *chunk.Block { return nil }
 
 // Read implements logql.BlockIndex.
 func (x *memIndex) Read(_ context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {

@@ -226,7 +226,7 @@ func TestSecondDescribesWhatIsRead(t *testing.T) {
 	c, err := o.Read(t.Context(), left[1:3], logql.ReadOptions{})
 	require.NoError(t, err)
 	require.Len(t, c.Blocks, 2)
-	replica, err := n.chunks()[0].(logql.ReplicaChunk).ReplicaIndex(t.Context())
+	replica, err := n.chunks()[0].Replica().ReplicaIndex(t.Context())
 	require.NoError(t, err)
 	for k, b := range c.Blocks {
 		require.Equal(t, replica.ID(left[1+k]), b.ID())

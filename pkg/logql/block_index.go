@@ -3,6 +3,7 @@ package logql
 import (
 	"context"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/pipeline"
@@ -24,14 +25,13 @@ type BlockIndex interface {
 	// Read returns a chunk of the blocks with the given numbers, ascending, in that order. A block that is
 	// lost, or all entries of which are hidden, has no entries.
 	Read(ctx context.Context, blocks []int, opts ReadOptions) (*chunk.Chunk, error)
-}
-
-// ResidentIndex is a BlockIndex that may have blocks in the memory of this process.
-type ResidentIndex interface {
 	// Resident reports whether Read gets a block without waiting for a disk, the network or a slot of the CPU pool.
 	Resident(block int) bool
 	// Release takes back a block that Read has returned. The caller must not use the block or its lines any more.
 	Release(block int, read *chunk.Block)
+	// CachedBlock returns what Read would for the only block of a tiny chunk, if a cache has that block uncompressed.
+	// Otherwise it returns nil. The block is valid until the pins are released.
+	CachedBlock(pins *mapped.Pins) *chunk.Block
 }
 
 // ReadOptions say what a caller of BlockIndex.Read needs. The zero value reads all entries of the blocks.

@@ -1,15 +1,12 @@
 package logql
 
-import (
-	"logstore/pkg/format/skipindex"
-	"logstore/pkg/model"
-)
+import "logstore/pkg/format/skipindex"
 
 // Mask describes the entries that a chunk hides: those of pending delete requests, and those older than the lookback.
 //
-// A chunk with a mask never returns a hidden entry, and never counts one in Count, BlockStats or IndexSize. But its
-// BlockIndex describes the blocks as they are stored. Bloom filters and bounds stay valid, because hiding only removes
-// entries. Statistics, columns and catalogues are valid only for the blocks that the mask does not touch.
+// A chunk with a mask never returns a hidden entry, and never counts one in its Sizes. But its BlockIndex describes the
+// blocks as they are stored. Bloom filters and bounds stay valid, because hiding only removes entries. Statistics,
+// columns and catalogues are valid only for the blocks that the mask does not touch.
 //
 // A Mask is safe for concurrent use.
 type Mask interface {
@@ -19,10 +16,6 @@ type Mask interface {
 	Touches(b *skipindex.Block) bool
 	// Covers reports whether all entries from first to last, both inclusive, are hidden.
 	Covers(first, last int64) bool
-}
-
-// MaskedRef is a chunk with a mask that can name its visible entries, for caches within the process.
-type MaskedRef interface {
-	// MaskedRef returns LazyChunk.Ref of the stored chunk, and a text that is equal only for masks that hide the same.
-	MaskedRef() (ref model.ChunkRef, mask string, ok bool)
+	// Key returns a text that is equal only for masks that hide the same entries of a stream, within this process.
+	Key() string
 }

@@ -73,6 +73,9 @@ type Stream struct {
 //
 // Skip indexes may point into the mapped memory of a cache. They are valid until the pins that were passed for them
 // are released. With nil pins they are copies.
+//
+// There are no optional interfaces. A source embeds Unindexed for what it does not know. A chunk that wraps another one
+// embeds nothing, so that the compiler demands a decision for each method. Both pass chunktest.AcceptanceTest.
 type LazyChunk interface {
 	// Key identifies the content: two chunks of equal, non-empty key hold the same entries. Chunks that exist (or
 	// will exist) in the bucket have their object key without tenant and layout, "<fp>/<from>:<through>:<sum>" in hex;
@@ -91,20 +94,19 @@ type LazyChunk interface {
 	LacksIDs(ctx context.Context, search skipindex.IDSearch, want skipindex.Parts) (blocks int, ok bool)
 	// Mask returns what the chunk hides of its stored entries, nil if it hides nothing.
 	Mask() Mask
+	// AddOther offers another chunk with the same key, to which reads may fail over. It is called before any read.
+	AddOther(other LazyChunk)
+	// Replica returns the chunk as it is compared with those of other members. It returns nil unless the chunk has
+	// all entries that one member holds of it in memory.
+	Replica() ReplicaChunk
 
 	// The methods below answer from the chunk's index entry and from skip indexes in memory. They neither fetch nor
-	// block; if the answer is not in memory, ok is false or the result nil.
+	// block; if the answer is not in memory, ok is false or the result is the zero value.
 
-	// Ref returns the reference by which any member can fetch the chunk from the bucket. ok is also false under a mask.
-	Ref() (ref model.ChunkRef, ok bool)
-	// IndexSize returns the bytes of lines and metadata in units of 1024, rounded, and the number of entries, as the index
-	// has them. Statistics are taken from it.
-	IndexSize() (kb, entries uint32, ok bool)
-	// Count returns the number of entries, each counted once. ok is also false if BlockStats has more.
-	Count() (entries int, ok bool)
-	// BlockStats returns the numbers of all entries, with the exact times of the first and the last one. ok is also false if
-	// the chunk may hold an entry twice.
-	BlockStats() (t skipindex.Stats, ok bool)
+	// Identity names the visible entries of a chunk in the bucket.
+	Identity() Identity
+	// Sizes returns one kind of sizes. They never count a hidden entry.
+	Sizes(kind SizeKind) Sizes
 	// CanSkip reports whether no entry in the span from first to last meets the predicates, and how many blocks may have one
 	// by their bounds. It may search lines that are in memory (skipindex.TextTest).
 	CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool)
@@ -112,7 +114,7 @@ type LazyChunk interface {
 	AsBlock(pins *mapped.Pins) *skipindex.AsBlock
 	// CachedBlockIndex returns what BlockIndex would. It spares the caller a goroutine for an answer from memory.
 	CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) BlockIndex
-	// Prefetch loads what BlockStats of some chunks will read, and CanSkip of them with the predicates, into the CPU's
+	// Prefetch loads what Sizes of some chunks will read, and CanSkip of them with the predicates, into the CPU's
 	// cache. There may be very many chunks, whose skip indexes lie all over the memory: loading one after the other
 	// takes most of the time of a query that reads hardly anything else.
 	Prefetch(chunks []LazyChunk, predicates []skipindex.Predicate)

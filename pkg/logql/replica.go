@@ -7,12 +7,6 @@ import (
 	"logstore/pkg/format/digest"
 )
 
-// SizedChunk is implemented by the chunks in the memory of any member.
-type SizedChunk interface {
-	// Size returns the approximate size of the entries in bytes.
-	Size() int
-}
-
 // ReplicaChunk is a LazyChunk in the memory of a member. Others may have the same entries, or some of them.
 type ReplicaChunk interface {
 	LazyChunk

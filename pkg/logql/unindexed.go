@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"logstore/internal/mapped"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/model"
 )
 
 // Unindexed has the methods of a LazyChunk that knows nothing before it is opened, and hides nothing. A source embeds
@@ -29,17 +29,17 @@ func (Unindexed) LacksIDs(context.Context, skipindex.IDSearch, skipindex.Parts) 
 // CachedBlockIndex implements LazyChunk.
 func (Unindexed) CachedBlockIndex(*mapped.Pins, skipindex.Parts) BlockIndex { return nil }
 
-// Ref implements LazyChunk.
-func (Unindexed) Ref() (ref model.ChunkRef, ok bool) { return ref, false }
+// AddOther implements LazyChunk.
+func (Unindexed) AddOther(LazyChunk) {}
 
-// IndexSize implements LazyChunk.
-func (Unindexed) IndexSize() (kb, entries uint32, ok bool) { return 0, 0, false }
+// Replica implements LazyChunk.
+func (Unindexed) Replica() ReplicaChunk { return nil }
 
-// Count implements LazyChunk.
-func (Unindexed) Count() (entries int, ok bool) { return 0, false }
+// Identity implements LazyChunk.
+func (Unindexed) Identity() Identity { return Identity{} }
 
-// BlockStats implements LazyChunk.
-func (Unindexed) BlockStats() (t skipindex.Stats, ok bool) { return t, false }
+// Sizes implements LazyChunk.
+func (Unindexed) Sizes(SizeKind) Sizes { return Sizes{} }
 
 // AsBlock implements LazyChunk.
 func (Unindexed) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
@@ -49,3 +49,16 @@ func (Unindexed) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bo
 
 // Prefetch implements LazyChunk.
 func (Unindexed) Prefetch([]LazyChunk, []skipindex.Predicate) {}
+
+// NotResident has the methods of a BlockIndex that may have to wait for each block. Like Unindexed it is only for
+// sources.
+type NotResident struct{}
+
+// Resident implements BlockIndex.
+func (NotResident) Resident(int) bool { return false }
+
+// Release implements BlockIndex.
+func (NotResident) Release(int, *chunk.Block) {}
+
+// CachedBlock implements BlockIndex.
+func (NotResident) CachedBlock(*mapped.Pins) *chunk.Block { return nil }

@@ -129,8 +129,8 @@ func (r *request) countChunks(
 			first, last := p.Bounds()
 			part := share(first, last, sel.Interval)
 			count.chunks += part
-			if sized, ok := p.(logql.SizedChunk); ok {
-				count.most += part * float64(sized.Size())
+			if sizes := p.Sizes(logql.MemorySize); sizes.Known() {
+				count.most += part * float64(sizes.Bytes)
 			} else {
 				count.most = math.Inf(1)
 			}

@@ -31,7 +31,12 @@ type recentChunk struct {
 	size int
 }
 
-func (c recentChunk) Size() int { return c.size }
+func (c recentChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind == logql.MemorySize {
+		return logql.Sizes{Bytes: int64(c.size), Accuracy: logql.Estimated}
+	}
+	return c.LazyChunk.Sizes(kind)
+}
 
 func (s recentSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	streams, err := s.Queryable.Select(ctx, sel)

@@ -84,7 +84,7 @@ func sampleChunks(streams []logql.Stream, oneDay bool) []sampledChunk {
 			if seen++; seen%stride != 0 {
 				continue
 			}
-			if ref, ok := c.Ref(); ok {
+			if ref, ok := c.Identity().Ref(); ok {
 				candidates = append(candidates, sampledChunk{chunk: c, labels: streams[i].Labels, from: ref.From})
 			}
 		}
@@ -146,7 +146,7 @@ func (r *request) sampleBytes(
 	})
 	refs := make([]model.ChunkRef, len(sample))
 	for i := range sample {
-		refs[i], _ = sample[i].chunk.Ref()
+		refs[i], _ = sample[i].chunk.Identity().Ref()
 	}
 	var pins mapped.Pins
 	defer pins.Release()

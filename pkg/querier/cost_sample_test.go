@@ -25,9 +25,9 @@ type storedSource struct{ logql.Queryable }
 
 type storedChunk struct{ logql.LazyChunk }
 
-func (c storedChunk) Ref() (model.ChunkRef, bool) {
+func (c storedChunk) Identity() logql.Identity {
 	first, last := c.Bounds()
-	return model.ChunkRef{From: first / 1e6, Through: last / 1e6}, true
+	return logql.StoredIdentity(&model.ChunkRef{From: first / 1e6, Through: last / 1e6}, "")
 }
 
 func (s storedSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {

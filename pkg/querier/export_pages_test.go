@@ -62,8 +62,8 @@ type referencedChunk struct {
 	checksum uint32
 }
 
-func (c referencedChunk) Ref() (model.ChunkRef, bool) {
-	return model.ChunkRef{Checksum: c.checksum}, true
+func (c referencedChunk) Identity() logql.Identity {
+	return logql.StoredIdentity(&model.ChunkRef{Checksum: c.checksum}, "")
 }
 
 func exportRow(e querier.ExportEntry) string {

@@ -93,10 +93,10 @@ func (r *volumeReader) estimateStored(
 		if err != nil {
 			return nil, err
 		}
-		switch _, _, sized := c.IndexSize(); {
+		switch {
 		case plan.Index != nil:
 			r.estimateBlocks(t, plan.Steps)
-		case sized:
+		case c.Sizes(logql.IndexSize).Known():
 			t.addSized(&c)
 		default:
 			t.unsized = append(t.unsized, c)
@@ -125,7 +125,7 @@ func bytesWithin(interval model.Interval, first, last, bytes int64) int64 {
 
 // isStored reports whether reading a chunk may fetch it from the bucket. A mask hides the reference, but not the key.
 func isStored(c blockplan.Chunk) bool {
-	_, ok := c.Ref()
+	_, ok := c.Identity().Ref()
 	return ok || (c.Mask() != nil && c.Key() != "")
 }
 

@@ -17,7 +17,12 @@ type placedChunk struct {
 	stored bool
 }
 
-func (c placedChunk) Ref() (model.ChunkRef, bool) { return model.ChunkRef{}, c.stored }
+func (c placedChunk) Identity() logql.Identity {
+	if !c.stored {
+		return logql.Identity{}
+	}
+	return logql.StoredIdentity(&model.ChunkRef{}, "")
+}
 
 func (placedChunk) Mask() logql.Mask { return nil }
 

@@ -3,6 +3,7 @@ package querier
 import (
 	"math"
 
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 )
 
@@ -13,7 +14,7 @@ func (t *volumeScan) addSized(p *blockplan.Chunk) {
 	if !t.interval.Overlaps(first, last) {
 		return
 	}
-	kb, entries, _ := p.IndexSize()
+	sizes := p.Sizes(logql.IndexSize)
 	between := func(total float64, from, to int64) int64 {
 		before := func(ts int64) float64 { return math.Round(total * float64(ts-first) / float64(last+1-first)) }
 		return int64(before(to) - before(from))
@@ -24,9 +25,9 @@ func (t *volumeScan) addSized(p *blockplan.Chunk) {
 		if t.step > 0 {
 			to = min(end, t.origin+(step+1)*t.step)
 		}
-		t.bytes[step] += between(float64(kb)*1024, from, to)
+		t.bytes[step] += between(float64(sizes.Bytes), from, to)
 		from = to
 	}
-	t.entries += between(float64(entries), start, end)
+	t.entries += between(float64(sizes.Entries), start, end)
 	t.sized++
 }

@@ -22,7 +22,13 @@ type sizedChunk struct {
 	kb, entries uint32
 }
 
-func (p *sizedChunk) IndexSize() (kb, entries uint32, ok bool) { return p.kb, p.entries, true }
+func (p *sizedChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind == logql.IndexSize {
+		stats := skipindex.Stats{Entries: int(p.entries)}
+		return logql.Sizes{Stats: stats, Bytes: int64(p.kb) << 10, Accuracy: logql.Estimated}
+	}
+	return p.LazyChunk.Sizes(kind)
+}
 
 func (s sizedSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	streams, err := s.Queryable.Select(ctx, sel)

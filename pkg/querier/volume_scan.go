@@ -115,12 +115,11 @@ func (t *volumeScan) addTotalled(chunks []logql.LazyChunk, limits engine.Limits)
 	}
 	before := int64(math.MinInt64)
 	for k, c := range chunks {
-		totalled, ok := c.(logql.TotalledChunk)
-		if !ok || !t.within(c.Bounds()) { // Totals may have to count the entries.
+		if !t.within(c.Bounds()) { // Totals may have to count the entries.
 			return false
 		}
-		totals, ok := totalled.Totals()
-		if !ok || totals.First <= before || !t.within(totals.First, totals.Last) {
+		totals := c.Sizes(logql.Totals)
+		if !totals.Exact() || totals.First <= before || !t.within(totals.First, totals.Last) {
 			return false
 		}
 		if k == 0 {

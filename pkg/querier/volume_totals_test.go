@@ -23,10 +23,15 @@ type totalledSource struct{ *enginetest.Queryable }
 
 type totalledChunk struct {
 	logql.LazyChunk
-	totals logql.Totals
+	totals logql.Sizes
 }
 
-func (c totalledChunk) Totals() (logql.Totals, bool) { return c.totals, c.totals.Entries%7 != 0 }
+func (c totalledChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind == logql.Totals && c.totals.Entries%7 != 0 {
+		return c.totals
+	}
+	return c.LazyChunk.Sizes(kind)
+}
 
 func (s totalledSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	streams, err := s.Queryable.Select(ctx, sel)
@@ -36,7 +41,8 @@ func (s totalledSource) Select(ctx context.Context, sel logql.Selection) ([]logq
 			if err != nil {
 				return nil, err
 			}
-			totals := logql.Totals{Entries: c.Entries()}
+			totals := logql.Sizes{Accuracy: logql.Exact}
+			totals.Entries = c.Entries()
 			totals.First, totals.Last, _ = c.Bounds()
 			for i := range c.Blocks {
 				totals.Bytes += int64(c.Blocks[i].Size)

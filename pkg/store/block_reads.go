@@ -74,11 +74,6 @@ func (p *chunkRef) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Pre
 	})
 }
 
-// BlockStats implements logql.LazyChunk.
-func (p *chunkRef) BlockStats() (skipindex.Stats, bool) {
-	return p.store.skipIndexes.Totals(&p.name.ChunkRef)
-}
-
 // AsBlock implements logql.LazyChunk.
 func (p *chunkRef) AsBlock(pins *mapped.Pins) *skipindex.AsBlock {
 	return p.store.skipIndexes.AsBlock(pins, &p.name.ChunkRef)
@@ -108,16 +103,21 @@ func (o *blockReads) Texts() int {
 	if o.object.SymbolsLength == 0 {
 		return 0
 	}
-	kb, _, ok := o.lc.IndexSize()
-	if !ok {
+	if !o.lc.name.Sized {
 		return o.object.SymbolsLength
 	}
-	n := int(kb) * 1024
+	n := int(o.lc.name.KB) * 1024
 	for i := range o.object.Metas {
 		n -= o.object.Metas[i].Size
 	}
 	return max(n, 0)
 }
+
+// Resident implements logql.BlockIndex.
+func (o *blockReads) Resident(int) bool { return false }
+
+// Release implements logql.BlockIndex.
+func (o *blockReads) Release(int, *chunk.Block) {}
 
 const (
 	// nearby is the maximum gap between blocks that are read with one request.

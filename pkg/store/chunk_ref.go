@@ -35,8 +35,13 @@ type chunkRef struct {
 // Key implements logql.LazyChunk.
 func (p *chunkRef) Key() string { return schema.ContentKey(p.name.ChunkRef) }
 
-// Ref implements logql.LazyChunk.
-func (p *chunkRef) Ref() (model.ChunkRef, bool) { return p.name.ChunkRef, true }
+// Identity implements logql.LazyChunk.
+func (p *chunkRef) Identity() logql.Identity {
+	if p.guard == nil {
+		return logql.StoredIdentity(&p.name.ChunkRef, "")
+	}
+	return logql.StoredIdentity(&p.name.ChunkRef, p.guard.version)
+}
 
 // Chunk returns a chunk of the bucket that another member found in an index.
 func (s *Store) Chunk(ref model.ChunkRef) logql.LazyChunk {
@@ -62,19 +67,36 @@ func (p *chunkRef) Bounds() (first, last int64) { return p.name.Bounds() }
 // Mask implements logql.LazyChunk.
 func (p *chunkRef) Mask() logql.Mask { return nil }
 
-// IndexSize implements logql.LazyChunk.
-func (p *chunkRef) IndexSize() (kb, entries uint32, ok bool) {
-	return p.name.KB, p.name.Entries, p.name.Sized
+// AddOther implements logql.LazyChunk.
+func (p *chunkRef) AddOther(logql.LazyChunk) {}
+
+// Replica implements logql.LazyChunk.
+func (p *chunkRef) Replica() logql.ReplicaChunk { return nil }
+
+// Sizes implements logql.LazyChunk.
+func (p *chunkRef) Sizes(kind logql.SizeKind) (sizes logql.Sizes) {
+	switch {
+	case kind == logql.IndexSize && p.name.Sized:
+		sizes.Bytes, sizes.Entries, sizes.Accuracy = int64(p.name.KB)<<10, int(p.name.Entries), logql.Estimated
+	case kind == logql.EntryCount && p.isCountedByIndex():
+		sizes.Entries, sizes.Accuracy = int(p.name.Entries), logql.Exact
+	case kind == logql.BlockStats:
+		if stats, ok := p.store.skipIndexes.Totals(&p.name.ChunkRef); ok {
+			sizes.Stats, sizes.Accuracy = stats, logql.Exact
+		}
+	}
+	return sizes
 }
 
-// Count implements logql.LazyChunk. An index counts an entry twice if it is at the end of one block and at the
-// beginning of the next, as it may be after a retried push: its count is used if there is one block. And Loki's counts
-// empty lines that are not in the chunk, where there are no others.
-func (p *chunkRef) Count() (entries int, ok bool) {
+// isCountedByIndex reports whether the index has the number of entries, and no skip index in memory has more. An index
+// counts an entry twice if it is at the end of one block and at the beginning of the next, as it may be after a retried
+// push: its count is used if there is one block. And Loki's counts empty lines that are not in the chunk, where there
+// are no others.
+func (p *chunkRef) isCountedByIndex() bool {
 	if size := int(p.name.KB) * 1024; !p.name.Sized || size == 0 || size > p.store.oneBlock {
-		return 0, false
+		return false
 	}
-	return int(p.name.Entries), p.store.skipIndexes.Unread(&p.name.ChunkRef)
+	return p.store.skipIndexes.Unread(&p.name.ChunkRef)
 }
 
 // Open implements logql.LazyChunk. A chunk that does not have the checksum of its key, or is another one than its key

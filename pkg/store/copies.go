@@ -54,8 +54,7 @@ func (o *blockReads) readCopy(ctx context.Context, test *logql.EntryTest) *chunk
 	return p.useCopy(ctx, c)
 }
 
-// CachedBlock returns the only block of the chunk if its copy is cached, for package blockplan. The block is valid
-// until the pins are released.
+// CachedBlock implements logql.BlockIndex by the cached copy of the chunk.
 func (o *blockReads) CachedBlock(pins *mapped.Pins) *chunk.Block {
 	if c := o.lc.store.skipIndexes.CachedCopy(pins, &o.lc.name.ChunkRef, o.lc.queryBatch); o.lc.mayUseCopy(c) {
 		return &c.Blocks[0]

@@ -58,12 +58,3 @@ func (s *Store) guardCopies(streams []logql.Stream) {
 func (p *chunkRef) mayUseCopy(c *chunk.Chunk) bool {
 	return c != nil && (p.guard == nil || p.guard.history.Spares(p.guard.stream, p.name.ChunkRef, c))
 }
-
-// MaskedRef implements logql.MaskedRef. Entries that were cached before a request was processed may be from a copy
-// that is refused now.
-func (p *chunkRef) MaskedRef() (ref model.ChunkRef, mask string, ok bool) {
-	if p.guard != nil {
-		mask = p.guard.version
-	}
-	return p.name.ChunkRef, mask, true
-}

@@ -126,8 +126,9 @@ func TestCountsOfLoki(t *testing.T) {
 	require.NoError(t, err)
 	for i := range streams {
 		for _, p := range streams[i].Chunks {
-			want, ok := p.Count()
-			if !ok {
+			sizes := p.Sizes(logql.EntryCount)
+			want := sizes.Entries
+			if !sizes.Exact() {
 				continue
 			}
 			c, err := p.Open(ctx)

@@ -31,7 +31,7 @@ const (
 )
 
 func digestOf(c logql.LazyChunk) logql.Digest {
-	if replica, ok := c.(logql.ReplicaChunk); ok {
+	if replica := c.Replica(); replica != nil {
 		return replica.Digest()
 	}
 	return logql.Digest{}

@@ -35,6 +35,8 @@ func (c *slicedChunk) Bounds() (first, last int64) {
 
 func (c *slicedChunk) Slices(_, _ int64) digest.Slices { return c.slices }
 
+func (c *slicedChunk) Replica() logql.ReplicaChunk { return c }
+
 func (c *slicedChunk) Digest() logql.Digest {
 	return logql.Digest{Group: 1, Bytes: len(c.slices) * minuteBytes}
 }

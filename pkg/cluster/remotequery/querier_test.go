@@ -37,7 +37,13 @@ type memoryChunk struct {
 
 func (p *memoryChunk) Key() string            { return p.key }
 func (p *memoryChunk) Bounds() (int64, int64) { return int64(-p.n), int64(p.n) }
-func (p *memoryChunk) Size() int              { return p.size }
+func (p *memoryChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind == logql.MemorySize {
+		return logql.Sizes{Bytes: int64(p.size), Accuracy: logql.Estimated}
+	}
+	return logql.Sizes{}
+}
+
 func (p *memoryChunk) Open(context.Context) (*chunk.Chunk, error) {
 	p.source.opened.Add(1)
 	if p.n < 0 {
@@ -57,7 +63,7 @@ type bucketChunk struct {
 	ref model.ChunkRef
 }
 
-func (p *bucketChunk) Ref() (model.ChunkRef, bool) { return p.ref, true }
+func (p *bucketChunk) Identity() logql.Identity { return logql.StoredIdentity(&p.ref, "") }
 
 func (s *memorySource) note(ctx context.Context, sel logql.Selection) error {
 	s.asked = sel

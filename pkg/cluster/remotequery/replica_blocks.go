@@ -98,7 +98,8 @@ func (s *selections) serveBlocks(ctx context.Context, req []byte) ([]byte, error
 	return chunk.AppendTransfer(nil, c)
 }
 
-var _ logql.ReplicaChunk = (*remoteChunk)(nil)
+// Replica implements logql.LazyChunk.
+func (p *remoteChunk) Replica() logql.ReplicaChunk { return p }
 
 // ReplicaIndex implements logql.ReplicaChunk. It fetches the whole chunk if the member did not send its block IDs.
 func (p *remoteChunk) ReplicaIndex(ctx context.Context) (logql.ReplicaIndex, error) {
@@ -123,6 +124,7 @@ func (p *remoteChunk) ReplicaIndex(ctx context.Context) (logql.ReplicaIndex, err
 
 // remoteIndex is the block index of a chunk in the memory of a member.
 type remoteIndex struct {
+	logql.NotResident
 	chunk  *remoteChunk
 	known  []identifiedBlock
 	blocks []skipindex.Block

@@ -19,10 +19,14 @@ import (
 // replicaChunk is a large chunk that lists its blocks.
 type replicaChunk struct {
 	memoryChunk
+	logql.NotResident
 	content *chunk.Chunk
 	asked   [][]int
 }
 
+func (p *replicaChunk) Replica() logql.ReplicaChunk { return p }
+
+func (p *replicaChunk) Sizes(logql.SizeKind) logql.Sizes           { return logql.Sizes{} }
 func (p *replicaChunk) Open(context.Context) (*chunk.Chunk, error) { return p.content, nil }
 func (p *replicaChunk) Digest() logql.Digest                       { return logql.Digest{} }
 func (p *replicaChunk) Slices(_, _ int64) digest.Slices            { return nil }
@@ -65,7 +69,7 @@ func TestReplicaBlocks(t *testing.T) {
 		defer cancel()
 		streams, err := m.querier().Select(ctx, testSelection())
 		require.NoError(t, err)
-		index, err := streams[0].Chunks[0].(logql.ReplicaChunk).ReplicaIndex(ctx)
+		index, err := streams[0].Chunks[0].Replica().ReplicaIndex(ctx)
 		require.NoError(t, err)
 		require.Len(t, index.Blocks(), 4)
 		for i := range index.Blocks() {

@@ -78,13 +78,13 @@ func (e *selectEncoder) stream(s *logql.Stream, left int) error {
 
 // chunk appends a chunk of a stream to e.chunks, unless it has no matches.
 func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
-	if ref, ok := p.Ref(); ok {
+	if ref, ok := p.Identity().Ref(); ok {
 		e.chunks = appendRef(append(e.chunks, chunkRef), ref)
 		return nil
 	}
 	if findGroup(e.mostlyHeld, digestOf(p).Group) != nil {
 		group, sliced := e.slicesOf(p)
-		e.hold(heldChunk{LazyChunk: p})
+		e.hold(heldChunk{chunk: p})
 		e.slices(group, sliced)
 		return nil
 	}
@@ -106,9 +106,9 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 
 // blocks appends a small chunk with its entries, and another one with the IDs of its blocks.
 func (e *selectEncoder) blocks(p logql.LazyChunk) error {
-	if sized, ok := p.(logql.SizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal {
-		held := heldChunk{LazyChunk: p}
-		if r, ok := p.(logql.ReplicaChunk); ok && e.identify {
+	if sizes := p.Sizes(logql.MemorySize); !sizes.Known() || sizes.Bytes > inlineBytes || e.inline > inlineTotal {
+		held := heldChunk{chunk: p}
+		if r := p.Replica(); r != nil && e.identify {
 			held.index, _ = r.ReplicaIndex(e.ctx) // opening the chunk returns the error again
 		}
 		e.hold(held)
@@ -127,7 +127,7 @@ func (e *selectEncoder) hold(held heldChunk) {
 	if held.index != nil {
 		kind = chunkBlocks
 	}
-	e.head(kind, held.LazyChunk)
+	e.head(kind, held.chunk)
 	e.chunks = binary.AppendUvarint(e.chunks, uint64(len(e.later)))
 	if held.index != nil {
 		e.chunks = appendBlockIDs(e.chunks, held.index, e.symbolSums)
@@ -137,8 +137,8 @@ func (e *selectEncoder) hold(held heldChunk) {
 
 // slicesOf returns the slices of a chunk in the interval. The group is 0 if they are unknown.
 func (e *selectEncoder) slicesOf(p logql.LazyChunk) (group uint64, sliced digest.Slices) {
-	replica, ok := p.(logql.ReplicaChunk)
-	if !ok || !e.withSlices {
+	replica := p.Replica()
+	if replica == nil || !e.withSlices {
 		return 0, nil
 	}
 	selected := replica.Digest()

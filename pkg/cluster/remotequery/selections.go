@@ -20,7 +20,7 @@ type selections struct {
 
 // heldChunk is a chunk that the caller may fetch, with its block index if the caller got that.
 type heldChunk struct {
-	logql.LazyChunk
+	chunk logql.LazyChunk
 	index logql.ReplicaIndex
 }
 
@@ -66,7 +66,7 @@ func (s *selections) serveChunk(ctx context.Context, req []byte) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.Open(ctx)
+	c, err := p.chunk.Open(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -32,8 +32,8 @@ func SizesOf(ctx context.Context, src logql.Queryable, sel logql.Selection) (Str
 // SizeOf returns the bytes of the chunks that a stream has in the memory of this process.
 func SizeOf(stream *logql.Stream) (size int64) {
 	for _, c := range stream.Chunks {
-		if sized, ok := c.(logql.SizedChunk); ok {
-			size += int64(sized.Size())
+		if sizes := c.Sizes(logql.MemorySize); sizes.Known() {
+			size += sizes.Bytes
 		}
 	}
 	return size

@@ -123,8 +123,8 @@ func (s *selections) readSlices(
 	if err != nil {
 		return logql.SliceEntries{}, err
 	}
-	replica, ok := held.LazyChunk.(logql.ReplicaChunk)
-	if !ok || len(wanted) == 0 {
+	replica := held.chunk.Replica()
+	if replica == nil || len(wanted) == 0 {
 		return logql.SliceEntries{}, fmt.Errorf("%w: no slices of chunk %d", errMessage, number)
 	}
 	return logql.ReadSlices(ctx, replica, wanted)

@@ -28,7 +28,7 @@ func (p *Planner) BytesToRead(stream labels.Labels, index *skipindex.ChunkIndex)
 // ReadsNoLines reports whether a cached skip index shows that the query needs no line of a chunk. It decodes nothing.
 func (p *Planner) ReadsNoLines(stream labels.Labels, c logql.LazyChunk) (none bool) {
 	if p.needs.Pipeline.MetadataOnly() {
-		_, none = c.BlockStats()
+		none = c.Sizes(logql.BlockStats).Exact()
 	} else if predicates := p.predicates(stream); len(predicates) > 0 {
 		_, none = c.CanSkip(predicates, p.needs.First, p.needs.Last)
 	}

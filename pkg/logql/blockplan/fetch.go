@@ -21,8 +21,8 @@ func (p *Planner) FetchBytes(c *Chunk, plan *Plan) int64 {
 	if plan.Index != nil {
 		return FetchBytes(plan.Steps)
 	}
-	if kb, _, ok := c.IndexSize(); ok { // The index has the size before compression.
-		return min(int64(kb+1)<<10, targetChunkBytes)
+	if sizes := c.Sizes(logql.IndexSize); sizes.Known() { // The index has the size before compression.
+		return min(sizes.Bytes+1<<10, targetChunkBytes)
 	}
 	return max(p.openedBytes.Load(), 1)
 }

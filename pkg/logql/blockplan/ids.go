@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 )
@@ -42,11 +43,22 @@ func (p *Planner) LacksIDs(ctx context.Context, stream labels.Labels, c logql.La
 // withoutSteps returns the plan of a chunk all of whose blocks are ruled out.
 func withoutSteps(blocks int) Plan { return Plan{Index: noBlocks{}, RuledOut: blocks} }
 
-// noBlocks stands for a block index that was not loaded. Its other methods need a block, and so are never called.
-type noBlocks struct{ logql.BlockIndex }
+// noBlocks stands for a block index that was not loaded.
+type noBlocks struct{ logql.NotResident }
 
 // Blocks implements logql.BlockIndex.
 func (noBlocks) Blocks() []skipindex.Block { return nil }
 
 // Texts implements logql.BlockIndex.
 func (noBlocks) Texts() int { return 0 }
+
+// Size implements logql.BlockIndex.
+func (noBlocks) Size(int) int { return 0 }
+
+// Sum implements logql.BlockIndex.
+func (noBlocks) Sum(int) (sum uint32, length int, ok bool) { return 0, 0, false }
+
+// Read implements logql.BlockIndex.
+func (noBlocks) Read(context.Context, []int, logql.ReadOptions) (*chunk.Chunk, error) {
+	panic("BUG: a plan without steps reads a block")
+}

@@ -28,7 +28,7 @@ func SharedBy(chunks []Chunk) (shared Shared) {
 	end := int64(math.MinInt64)
 	for i := range chunks {
 		c := &chunks[i]
-		if _, inMemory := c.LazyChunk.(logql.SizedChunk); inMemory {
+		if inMemory := c.Sizes(logql.MemorySize).Known(); inMemory {
 			continue
 		}
 		first, last := c.First+rounding, c.Last-rounding

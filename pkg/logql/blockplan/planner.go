@@ -115,7 +115,7 @@ func (p *Planner) textTest(stream labels.Labels) *skipindex.TextTest {
 
 // Cached returns the plan of a chunk if its skip index is in memory, which spares the caller a goroutine.
 func (p *Planner) Cached(stream labels.Labels, c *Chunk, shared Shared) (plan Plan, ok bool) {
-	if _, stored := c.Ref(); stored && p.soughtIDs(stream) != nil {
+	if _, stored := c.Identity().Ref(); stored && p.soughtIDs(stream) != nil {
 		// If the filters leave a block, the ID table probably rules it out. But the table is not in memory.
 		if blocks, ok := c.CanSkip(p.predicates(stream), p.needs.First, p.needs.Last); ok {
 			return withoutSteps(blocks), true

@@ -5,9 +5,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/mapped"
 	"logstore/internal/shortcut"
-	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/pipeline"
@@ -21,12 +19,6 @@ var (
 	tinyChunksSwitch = shortcut.NewSwitch("tiny-chunks")
 )
 
-// copiedIndex is the block index of a chunk whose only block may be in a cache, uncompressed.
-type copiedIndex interface {
-	// CachedBlock returns that block, or nil. It is valid until the pins are released.
-	CachedBlock(pins *mapped.Pins) *chunk.Block
-}
-
 // mayBeCopied reports whether Read may return the block of a chunk uncompressed, from a copy.
 func mayBeCopied(index logql.BlockIndex) bool {
 	return len(index.Blocks()) == 1 && index.Size(0) <= skipindex.MaxTinyBytes
@@ -38,10 +30,11 @@ func (p *Planner) excludesTiny(stream labels.Labels, c *Chunk) bool {
 	if p.needs.Detail != Entries || p.needs.Pipeline == nil || !p.needs.Pipeline.FiltersLines() {
 		return false
 	}
-	if _, stored := c.Ref(); !stored || tinyChunksSwitch.Off() {
+	if _, stored := c.Identity().Ref(); !stored || tinyChunksSwitch.Off() {
 		return false
 	}
-	if stats, ok := c.BlockStats(); !ok || stats.Blocks != 1 || stats.LineBytes > skipindex.MaxTinyBytes {
+	stats := c.Sizes(logql.BlockStats)
+	if !stats.Exact() || stats.Blocks != 1 || stats.LineBytes > skipindex.MaxTinyBytes {
 		return false
 	}
 	_, ruledOut := p.Excludes(stream, []Chunk{*c})
@@ -73,11 +66,10 @@ func (p *Planner) readInPlace(stream labels.Labels, plan *Plan) {
 		return
 	}
 	s := &plan.Steps[0]
-	index, ok := plan.Index.(copiedIndex)
-	if !ok || !s.Unread() || s.Described.LineBytes > maxInPlace {
+	if !s.Unread() || s.Described.LineBytes > maxInPlace {
 		return
 	}
-	if s.Block = index.CachedBlock(p.needs.Pins); s.Block != nil {
+	if s.Block = plan.Index.CachedBlock(p.needs.Pins); s.Block != nil {
 		s.pinned = true
 		p.useHeader(stream, s)
 		blocksInPlace.Taken(1)

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
 )
 
 // Excludes removes the chunks of a stream in which no entry can pass, by skip indexes in memory. It returns the other
@@ -82,15 +83,15 @@ func (p *Planner) total(c *Chunk) Total {
 	if c.Last-c.First > 2*rounding && !p.inOneBucket(c.First+rounding, c.Last-rounding) {
 		return t
 	}
-	if stats, ok := c.BlockStats(); ok {
-		return Total{Stats: stats, Answers: true}
+	if sizes := c.Sizes(logql.BlockStats); sizes.Exact() {
+		return Total{Stats: sizes.Stats, Answers: true}
 	}
 	if p.lengths {
 		return t
 	}
 	// The index has the number of entries, but neither their lengths nor whether some have metadata.
-	if n, ok := c.Count(); ok {
-		t.Blocks, t.Entries, t.MetaBytes, t.Answers = 1, n, 1, true
+	if sizes := c.Sizes(logql.EntryCount); sizes.Exact() {
+		t.Blocks, t.Entries, t.MetaBytes, t.Answers = 1, sizes.Entries, 1, true
 	}
 	return t
 }
@@ -123,12 +124,12 @@ func (p *Planner) Estimate(ctx context.Context, stream labels.Labels, chunks []C
 	}
 	for i := range chunks {
 		c := &chunks[i]
-		kb, _, ok := c.IndexSize()
-		if !ok || kb == 0 {
+		sizes := c.Sizes(logql.IndexSize)
+		if !sizes.Known() || sizes.Bytes == 0 {
 			return e, nil
 		}
 		inside := c.First >= p.needs.First && c.Last <= p.needs.Last
-		if kb >= minSizedKB && inside && p.inOneBucket(c.First, c.Last) {
+		if sizes.Bytes >= minSizedKB<<10 && inside && p.inOneBucket(c.First, c.Last) {
 			continue
 		}
 

@@ -11,7 +11,6 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/internal/growstack"
-	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 )
 
@@ -157,7 +156,7 @@ func (f *feed) openStretch(ctx context.Context, pool *workerPool, st *stream, ch
 
 // mayBeStored reports whether a chunk may be in the bucket. A mask hides its reference.
 func mayBeStored(c *blockplan.Chunk) bool {
-	_, stored := c.Ref()
+	_, stored := c.Identity().Ref()
 	return stored || c.Mask() != nil
 }
 
@@ -202,8 +201,10 @@ func workersCanRead(plan *blockplan.Plan) bool {
 
 // isResident reports whether the block of a step has been read, or can be without waiting.
 func isResident(s *blockplan.Step) bool {
-	index, ok := s.Index.(logql.ResidentIndex)
-	return s.Block != nil || (ok && !residentBlocksSwitch.Off() && index.Resident(s.Number))
+	if s.Block != nil {
+		return true
+	}
+	return s.Index.Resident(s.Number) && !residentBlocksSwitch.Off()
 }
 
 // fetch plans a chunk unless begin has done so, and fetches the blocks that the plan needs.

@@ -94,11 +94,7 @@ func (c *logCache) storedKey(item *logItem) (key blockcache.Key, ok bool) {
 	if item.needsSequence {
 		return key, false // Only the object has the position of the chunk.
 	}
-	if masked, isMasked := item.chunk.LazyChunk.(logql.MaskedRef); isMasked {
-		key.Ref, key.Mask, ok = masked.MaskedRef()
-	} else {
-		key.Ref, ok = item.chunk.Ref()
-	}
+	key.Ref, key.Mask, ok = item.chunk.Identity().CacheKey()
 	if ok {
 		key.Query, key.Stream = c.query(), item.stream.labels
 	}

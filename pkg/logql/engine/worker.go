@@ -10,7 +10,6 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/internal/growstack"
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
@@ -149,9 +148,8 @@ func (w *worker) readAndDo(ctx context.Context, t task) (err error) {
 	if err := w.do(ctx, t); err != nil {
 		return err
 	}
-	s := &t.blocks[0]
-	if index, ok := s.Index.(logql.ResidentIndex); ok && exclusive {
-		index.Release(s.Number, s.Block)
+	if s := &t.blocks[0]; exclusive {
+		s.Index.Release(s.Number, s.Block)
 	}
 	return nil
 }

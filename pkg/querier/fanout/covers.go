@@ -6,14 +6,11 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"sync"
 
 	"github.com/cespare/xxhash/v2"
 
-	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/digest"
-	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 )
 
@@ -34,7 +31,7 @@ var tooDifferent = &difference{}
 
 // placedChunk is a stored chunk, with its bounds and its place among the chunks of its stream.
 type placedChunk struct {
-	logql.LazyChunk
+	chunk logql.LazyChunk
 	first int64
 	last  int64
 	place int
@@ -50,7 +47,7 @@ func (c *comparison) reduceCovers(chunks []logql.LazyChunk) []logql.LazyChunk {
 	for _, lazy := range chunks {
 		_, last := lazy.Bounds()
 		newest = max(newest, last)
-		if own, ok := lazy.(logql.ReplicaChunk); ok && own.Digest().Covered {
+		if own := lazy.Replica(); own != nil && own.Digest().Covered {
 			open = own
 		}
 	}
@@ -58,8 +55,8 @@ func (c *comparison) reduceCovers(chunks []logql.LazyChunk) []logql.LazyChunk {
 	for place, lazy := range chunks {
 		first, last := lazy.Bounds()
 		// The compactor merges the chunks of earlier days.
-		if _, hidesNothing := lazy.Ref(); hidesNothing && newest-last < int64(day) {
-			stored = append(stored, placedChunk{LazyChunk: lazy, first: first, last: last, place: place})
+		if _, hidesNothing := lazy.Identity().Ref(); hidesNothing && newest-last < int64(day) {
+			stored = append(stored, placedChunk{chunk: lazy, first: first, last: last, place: place})
 		}
 	}
 	slices.SortFunc(stored, func(a, b placedChunk) int {
@@ -71,9 +68,9 @@ func (c *comparison) reduceCovers(chunks []logql.LazyChunk) []logql.LazyChunk {
 		switch {
 		case open != nil && s.overlapWith(open) > (s.last-s.first)/leastOverlap:
 			own := ownCopyOf([]logql.LazyChunk{open}, open.Digest().Group, s.first, s.last)
-			chunks[s.place] = c.reduceCover(s.LazyChunk, own, own.sum(s.first, s.last))
+			chunks[s.place] = c.reduceCover(s.chunk, own, own.sum(s.first, s.last))
 		case longer.first < s.first && s.last < longer.last:
-			chunks[s.place] = c.reduceCover(s.LazyChunk, storedCopy{longer.LazyChunk}, hashOfRef(longer.LazyChunk))
+			chunks[s.place] = c.reduceCover(s.chunk, storedCopy{longer.chunk}, hashOfRef(longer.chunk))
 		}
 		if s.last > longer.last {
 			longer = s
@@ -88,7 +85,7 @@ func (s placedChunk) overlapWith(other logql.LazyChunk) int64 {
 }
 
 func hashOfRef(stored logql.LazyChunk) uint64 {
-	ref, _ := stored.Ref()
+	ref, _ := stored.Identity().Ref()
 	b := make([]byte, 0, 32)
 	for _, field := range [...]uint64{ref.Fingerprint, uint64(ref.From), uint64(ref.Through), uint64(ref.Checksum)} {
 		b = binary.LittleEndian.AppendUint64(b, field)
@@ -101,7 +98,7 @@ func (c *comparison) reduceCover(cover logql.LazyChunk, longer longerCopy, sum u
 	key := differenceKey{tenant: c.tenant, minuend: hashOfRef(cover), subtrahend: sum}
 	switch found := c.differences.get(key); found {
 	case nil:
-		return &uncomparedCover{LazyChunk: cover, longer: longer, key: key, differences: c.differences}
+		return &uncomparedCover{stored: cover, longer: longer, key: key, differences: c.differences}
 	case tooDifferent:
 		return cover
 	default:
@@ -142,7 +139,7 @@ func (o *ownCopy) lacks(ctx context.Context, cover *chunk.Chunk) *difference {
 }
 
 // storedCopy is a longer chunk in the bucket. Its flush has left out the entries of all covers but the small ones.
-type storedCopy struct{ logql.LazyChunk }
+type storedCopy struct{ chunk logql.LazyChunk }
 
 func (storedCopy) maxCover() int { return maxCoverDifference }
 
@@ -154,84 +151,10 @@ func (s storedCopy) lacks(ctx context.Context, cover *chunk.Chunk) *difference {
 	if _, bytes := wanted.Total(); bytes > maxCoverDifference {
 		return tooDifferent
 	}
-	known, err := logql.ReadOverlapping(ctx, s.LazyChunk, wanted, logql.ReadOptions{})
+	known, err := logql.ReadOverlapping(ctx, s.chunk, wanted, logql.ReadOptions{})
 	if err != nil {
 		return nil
 	}
 	found, _ := newDifference(cover, known.Blocks)
 	return found
-}
-
-// uncomparedCover is a cover whose difference is unknown. It reads as the cover does, and finds the difference once the
-// query needs its lines.
-type uncomparedCover struct {
-	logql.LazyChunk
-	longer      longerCopy
-	key         differenceKey
-	differences *differences
-	compared    sync.Once
-}
-
-// Open implements logql.LazyChunk.
-func (c *uncomparedCover) Open(ctx context.Context) (*chunk.Chunk, error) {
-	whole, err := c.LazyChunk.Open(ctx)
-	if err == nil {
-		c.compared.Do(func() { c.compare(ctx) })
-	}
-	return whole, err
-}
-
-// compare reads with statistics of its own. A lost block shows only there, and the query may not need that block.
-func (c *uncomparedCover) compare(ctx context.Context) {
-	stats := &logql.FetchStats{Of: logql.FetchStatsOf(ctx).Of}
-	ctx = logql.WithFetchStats(ctx, stats)
-	whole, err := c.LazyChunk.Open(ctx)
-	if err != nil {
-		return
-	}
-	if found := c.longer.lacks(ctx, whole); found != nil && stats.Missing.Load() == 0 {
-		c.differences.put(c.key, found)
-	}
-}
-
-// BlockIndex implements logql.LazyChunk.
-func (c *uncomparedCover) BlockIndex(
-	ctx context.Context, pins *mapped.Pins, want skipindex.Parts,
-) (logql.BlockIndex, error) {
-	index, err := c.LazyChunk.BlockIndex(ctx, pins, want)
-	return c.watch(index), err
-}
-
-// CachedBlockIndex implements logql.LazyChunk.
-func (c *uncomparedCover) CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) logql.BlockIndex {
-	return c.watch(c.LazyChunk.CachedBlockIndex(pins, want))
-}
-
-// watch returns a block index whose first read compares the cover, unless the cover is too large.
-func (c *uncomparedCover) watch(index logql.BlockIndex) logql.BlockIndex {
-	if index == nil {
-		return nil
-	}
-	size := 0
-	for i := range index.Blocks() {
-		size += index.Size(i)
-	}
-	if size > c.longer.maxCover() {
-		return index
-	}
-	return &coverIndex{BlockIndex: index, cover: c}
-}
-
-type coverIndex struct {
-	logql.BlockIndex
-	cover *uncomparedCover
-}
-
-// Read implements logql.BlockIndex.
-func (x *coverIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
-	c, err := x.BlockIndex.Read(ctx, blocks, opts)
-	if err == nil {
-		x.cover.compared.Do(func() { x.cover.compare(ctx) })
-	}
-	return c, err
 }

@@ -33,6 +33,8 @@ type earlierChunk struct{ *memoryChunk }
 
 func (p earlierChunk) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) { return p, nil }
 
+func (c earlierChunk) Replica() logql.ReplicaChunk { return c }
+
 func (earlierChunk) Digest() logql.Digest { return logql.Digest{} }
 
 func (p earlierChunk) ID(i int) chunk.BlockID {

@@ -81,11 +81,14 @@ func (*difference) Sum(int) (sum uint32, length int, ok bool) { return 0, 0, fal
 // Texts implements logql.BlockIndex.
 func (d *difference) Texts() int { return (&chunk.Chunk{Blocks: d.blocks}).Texts() }
 
-// Resident implements logql.ResidentIndex.
+// Resident implements logql.BlockIndex.
 func (*difference) Resident(int) bool { return true }
 
-// Release implements logql.ResidentIndex. Read makes no copies.
+// Release implements logql.BlockIndex. Read makes no copies.
 func (*difference) Release(int, *chunk.Block) {}
+
+// CachedBlock implements logql.BlockIndex.
+func (*difference) CachedBlock(*mapped.Pins) *chunk.Block { return nil }
 
 // Read implements logql.BlockIndex.
 func (d *difference) Read(_ context.Context, blocks []int, _ logql.ReadOptions) (*chunk.Chunk, error) {
@@ -107,7 +110,6 @@ func (d *difference) inPlaceOf(whole logql.LazyChunk) logql.LazyChunk {
 // differenceChunk has the key and the bounds of the whole chunk, because delete requests go by the key, and the order
 // of entries with one timestamp goes by the bounds.
 type differenceChunk struct {
-	logql.Unindexed
 	whole      logql.LazyChunk
 	difference *difference
 }
@@ -118,8 +120,36 @@ func (c *differenceChunk) Key() string { return c.whole.Key() }
 // Bounds implements logql.LazyChunk.
 func (c *differenceChunk) Bounds() (first, last int64) { return c.whole.Bounds() }
 
-// Size implements logql.SizedChunk.
-func (c *differenceChunk) Size() int { return (&chunk.Chunk{Blocks: c.difference.blocks}).Bytes() }
+// Sizes implements logql.LazyChunk.
+func (c *differenceChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind != logql.MemorySize {
+		return logql.Sizes{}
+	}
+	return logql.Sizes{Bytes: int64((&chunk.Chunk{Blocks: c.difference.blocks}).Bytes()), Accuracy: logql.Estimated}
+}
+
+// Mask implements logql.LazyChunk. A difference replaces only a chunk that hides nothing.
+func (*differenceChunk) Mask() logql.Mask { return nil }
+
+// AddOther implements logql.LazyChunk. The entries are in this process, so no read fails.
+func (*differenceChunk) AddOther(logql.LazyChunk) {}
+
+// Replica implements logql.LazyChunk.
+func (*differenceChunk) Replica() logql.ReplicaChunk { return nil }
+
+// Identity implements logql.LazyChunk. The identity of the whole chunk would name more entries.
+func (*differenceChunk) Identity() logql.Identity { return logql.Identity{} }
+
+// LacksIDs implements logql.LazyChunk.
+func (*differenceChunk) LacksIDs(context.Context, skipindex.IDSearch, skipindex.Parts) (blocks int, ok bool) {
+	return 0, false
+}
+
+// AsBlock implements logql.LazyChunk.
+func (*differenceChunk) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
+
+// Prefetch implements logql.LazyChunk.
+func (*differenceChunk) Prefetch([]logql.LazyChunk, []skipindex.Predicate) {}
 
 // Open implements logql.LazyChunk.
 func (c *differenceChunk) Open(context.Context) (*chunk.Chunk, error) {

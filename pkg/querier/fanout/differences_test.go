@@ -53,7 +53,7 @@ func (s *storedStreams) Select(ctx context.Context, sel logql.Selection) ([]logq
 }
 
 func (c *storedChunk) Key() string                 { return schema.ContentKey(c.ref) }
-func (c *storedChunk) Ref() (model.ChunkRef, bool) { return c.ref, true }
+func (c *storedChunk) Identity() logql.Identity    { return logql.StoredIdentity(&c.ref, "") }
 func (c *storedChunk) Bounds() (first, last int64) { return c.ref.Bounds() }
 
 func (c *storedChunk) Open(ctx context.Context) (*chunk.Chunk, error) {

@@ -23,7 +23,7 @@ func linkUnsliced(chunks []logql.LazyChunk) {
 	var earlier []logql.ReplicaChunk
 	var peers []*peerChunk
 	for _, lazy := range chunks {
-		if own, ok := lazy.(logql.ReplicaChunk); ok && own.Key() == "" {
+		if own := lazy.Replica(); own != nil && own.Key() == "" {
 			earlier = append(earlier, own)
 		} else if isUnsliced(lazy) {
 			peers = append(peers, lazy.(*peerChunk))

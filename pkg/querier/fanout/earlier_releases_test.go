@@ -10,6 +10,8 @@ import (
 
 type unslicedChunk struct{ *memoryChunk }
 
+func (c unslicedChunk) Replica() logql.ReplicaChunk { return c }
+
 func (unslicedChunk) Digest() logql.Digest { return logql.Digest{} }
 
 func TestEqualBlocksOfEarlierReleasesAreReadOnce(t *testing.T) {

@@ -214,7 +214,7 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 		for i := range streams {
 			for k, p := range streams[i].Chunks {
 				// Chunks in the bucket do not fail with the member.
-				if replica, ok := p.(logql.ReplicaChunk); ok {
+				if replica := p.Replica(); replica != nil {
 					streams[i].Chunks[k] = &peerChunk{
 						remote:    replica,
 						member:    &member,

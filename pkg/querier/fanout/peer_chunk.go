@@ -18,7 +18,6 @@ var allTime = digest.Slices{{First: math.MinInt64, Last: math.MaxInt64}}
 
 // peerChunk is a chunk in the memory of a peer. Its reads fail over to the other copies (failover.go).
 type peerChunk struct {
-	logql.Unindexed
 	remote    logql.ReplicaChunk
 	member    *ring.Member
 	read      *read
@@ -60,7 +59,7 @@ func (p *peerChunk) reduced() logql.LazyChunk {
 	return all.inPlaceOf(p.remote)
 }
 
-// AddOther adds a chunk with the same key, on another peer or in the bucket.
+// AddOther implements logql.LazyChunk. The other chunk is on another peer or in the bucket.
 func (p *peerChunk) AddOther(other logql.LazyChunk) {
 	if replica, ok := other.(*peerChunk); ok {
 		p.sameKey = append(p.sameKey, replica)
@@ -75,8 +74,39 @@ func (p *peerChunk) Key() string { return p.remote.Key() }
 // Bounds implements logql.LazyChunk.
 func (p *peerChunk) Bounds() (first, last int64) { return p.remote.Bounds() }
 
-// Size implements logql.SizedChunk.
-func (p *peerChunk) Size() int { return p.remote.Digest().Bytes }
+// Sizes implements logql.LazyChunk.
+func (p *peerChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind != logql.MemorySize {
+		return logql.Sizes{}
+	}
+	return logql.Sizes{Bytes: int64(p.remote.Digest().Bytes), Accuracy: logql.Estimated}
+}
+
+// Mask implements logql.LazyChunk. Masks are put on the result of Members.Select.
+func (*peerChunk) Mask() logql.Mask { return nil }
+
+// Replica implements logql.LazyChunk. The query reads only a part of the replica.
+func (*peerChunk) Replica() logql.ReplicaChunk { return nil }
+
+// Identity implements logql.LazyChunk.
+func (*peerChunk) Identity() logql.Identity { return logql.Identity{} }
+
+// LacksIDs implements logql.LazyChunk. A peer sends no skip indexes.
+func (*peerChunk) LacksIDs(context.Context, skipindex.IDSearch, skipindex.Parts) (blocks int, ok bool) {
+	return 0, false
+}
+
+// CanSkip implements logql.LazyChunk.
+func (*peerChunk) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bool) { return 0, false }
+
+// AsBlock implements logql.LazyChunk.
+func (*peerChunk) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
+
+// CachedBlockIndex implements logql.LazyChunk.
+func (*peerChunk) CachedBlockIndex(*mapped.Pins, skipindex.Parts) logql.BlockIndex { return nil }
+
+// Prefetch implements logql.LazyChunk.
+func (*peerChunk) Prefetch([]logql.LazyChunk, []skipindex.Predicate) {}
 
 // Open implements logql.LazyChunk.
 func (p *peerChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
@@ -186,3 +216,12 @@ func (x *peerIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptio
 	x.chunk.describeLater(x.all, numbers, c)
 	return c, nil
 }
+
+// Resident implements logql.BlockIndex.
+func (*peerIndex) Resident(int) bool { return false }
+
+// Release implements logql.BlockIndex.
+func (*peerIndex) Release(int, *chunk.Block) {}
+
+// CachedBlock implements logql.BlockIndex.
+func (*peerIndex) CachedBlock(*mapped.Pins) *chunk.Block { return nil }

@@ -41,7 +41,7 @@ type ownCopy struct {
 func ownCopyOf(chunks []logql.LazyChunk, group uint64, first, last int64) *ownCopy {
 	own := &ownCopy{group: group}
 	for _, c := range chunks {
-		if replica, ok := c.(logql.ReplicaChunk); ok && replica.Digest().Group == group {
+		if replica := c.Replica(); replica != nil && replica.Digest().Group == group {
 			own.chunks = append(own.chunks, replica)
 			own.slices = append(own.slices, certainSlices(replica, first, last))
 		}

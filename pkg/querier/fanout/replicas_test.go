@@ -39,6 +39,7 @@ func (m *memory) Select(context.Context, logql.Selection) ([]logql.Stream, error
 // memoryChunk is a chunk of a member. If the member fails, reading it does.
 type memoryChunk struct {
 	logql.Unindexed
+	logql.NotResident
 	key    string
 	chunk  *chunk.Chunk
 	fails  bool
@@ -64,6 +65,8 @@ func (p *memoryChunk) Blocks() []skipindex.Block                                
 func (p *memoryChunk) Size(i int) int                                           { return p.chunk.Blocks[i].Size }
 func (p *memoryChunk) ID(i int) chunk.BlockID                                   { return p.chunk.Blocks[i].ID() }
 func (p *memoryChunk) Texts() int                                               { return p.chunk.Texts() }
+
+func (p *memoryChunk) Replica() logql.ReplicaChunk { return p }
 
 func (p *memoryChunk) Digest() logql.Digest {
 	sum, bytes := p.Slices(p.Bounds()).Total()
@@ -251,6 +254,8 @@ func TestReplicasAreReadOnce(t *testing.T) {
 // stoppedChunk is a chunk of a member that has stopped since it returned its chunks.
 type stoppedChunk struct{ *memoryChunk }
 
+func (c stoppedChunk) Replica() logql.ReplicaChunk { return c }
+
 func (stoppedChunk) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) {
 	return nil, errors.New("the member has stopped")
 }
@@ -261,7 +266,7 @@ func TestMemberStopsMeanwhile(t *testing.T) {
 	c.key = "chunk"
 	chunks := selectOf(t, membersOf([][]logql.LazyChunk{nil, {stoppedChunk{c}}}, nil), &logql.FetchStats{})
 	require.Len(t, chunks, 1)
-	chunks[0].(interface{ AddOther(other logql.LazyChunk) }).AddOther(struct{ logql.LazyChunk }{c})
+	chunks[0].AddOther(struct{ logql.LazyChunk }{c})
 	index, err := chunks[0].BlockIndex(t.Context(), nil, 0)
 	require.NoError(t, err)
 	require.Nil(t, index)

@@ -55,6 +55,8 @@ type sizedMemoryChunk struct {
 	memory *heldStreams
 }
 
+func (c sizedMemoryChunk) Replica() logql.ReplicaChunk { return c }
+
 func (c sizedMemoryChunk) Digest() logql.Digest { return c.digest }
 
 func (c sizedMemoryChunk) Slices(first, last int64) digest.Slices {
@@ -77,7 +79,12 @@ func (c sizedMemoryChunk) BlockIndex(context.Context, *mapped.Pins, skipindex.Pa
 	return index, nil
 }
 
-func (c sizedMemoryChunk) Size() int { return c.size }
+func (c sizedMemoryChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind == logql.MemorySize {
+		return logql.Sizes{Bytes: int64(c.size), Accuracy: logql.Estimated}
+	}
+	return logql.Sizes{}
+}
 
 func (h *heldStreams) Select(_ context.Context, sel logql.Selection) (found []logql.Stream, _ error) {
 	for stream, c := range h.streams {

@@ -87,8 +87,8 @@ func joinChunks(have, more []logql.LazyChunk) []logql.LazyChunk {
 		}
 		if same == nil {
 			have = append(have, p)
-		} else if several, ok := same.(interface{ AddOther(logql.LazyChunk) }); ok {
-			several.AddOther(p)
+		} else {
+			same.AddOther(p)
 		}
 	}
 	return have
@@ -96,8 +96,8 @@ func joinChunks(have, more []logql.LazyChunk) []logql.LazyChunk {
 
 // sameKey reports whether two chunks have the same key. It formats the key of a stored chunk only if it must.
 func sameKey(a, b logql.LazyChunk) bool {
-	refA, storedA := a.Ref()
-	refB, storedB := b.Ref()
+	refA, storedA := a.Identity().Ref()
+	refB, storedB := b.Identity().Ref()
 	if storedA && storedB {
 		return refA == refB
 	}

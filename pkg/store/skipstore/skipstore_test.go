@@ -323,15 +323,14 @@ func TestSmallChunksAreRemembered(t *testing.T) {
 func TestTotals(t *testing.T) {
 	d := newPacked(t)
 	lc := func(i int) logql.LazyChunk { return d.store.Chunk(d.refs[i]) }
-	_, ok := lc(0).BlockStats()
-	require.False(t, ok, "nothing was read yet")
+	require.False(t, lc(0).Sizes(logql.BlockStats).Known(), "nothing was read yet")
 	const query = `sum by (app) (count_over_time({app=~".+"}[3h]))`
 	want := d.run(query, 0)
 	require.Contains(t, want, "4000")
 	entries := 0
 	for i := range d.refs {
-		got, ok := lc(i).BlockStats()
-		require.True(t, ok)
+		got := lc(i).Sizes(logql.BlockStats)
+		require.True(t, got.Exact())
 		require.Equal(t, d.refs[i].From*1e6, got.First)
 		require.Equal(t, d.refs[i].Through*1e6, got.Last)
 		entries += got.Entries
@@ -341,8 +340,7 @@ func TestTotals(t *testing.T) {
 	require.Equal(t, want, d.run(query, 0))
 	require.Zero(t, d.Whole+d.Ranges)
 	d.store.SkipIndexes().Forget(d.refs[0])
-	_, ok = lc(0).BlockStats()
-	require.False(t, ok)
+	require.False(t, lc(0).Sizes(logql.BlockStats).Known())
 	require.Equal(t, want, d.run(query, 0))
 	require.Positive(t, d.Whole+d.Ranges)
 }

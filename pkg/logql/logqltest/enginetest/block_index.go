@@ -12,16 +12,18 @@ import (
 // countedChunk is a chunk whose index may have the number of its entries.
 type countedChunk struct{ *lc }
 
-// Count implements logql.LazyChunk.
-func (p *countedChunk) Count() (entries int, ok bool) {
-	if blocks := p.chunk.Blocks; p.source.opts.Counted && len(blocks) == 1 && blocks[0].Compressed() {
-		return blocks[0].Entries, true
+// Sizes implements logql.LazyChunk.
+func (p *countedChunk) Sizes(kind logql.SizeKind) (sizes logql.Sizes) {
+	blocks := p.chunk.Blocks
+	if kind == logql.EntryCount && p.source.opts.Counted && len(blocks) == 1 && blocks[0].Compressed() {
+		sizes.Entries, sizes.Accuracy = blocks[0].Entries, logql.Exact
 	}
-	return 0, false
+	return sizes
 }
 
 // describedChunk is a chunk with skip indexes of its blocks.
 type describedChunk struct {
+	logql.NotResident
 	countedChunk
 	blocks []skipindex.Block
 	whole  *skipindex.AsBlock
@@ -57,12 +59,14 @@ func describe(p *lc, opts skipindex.Options) (*describedChunk, error) {
 	return d, nil
 }
 
-// BlockStats implements logql.LazyChunk.
-func (d *describedChunk) BlockStats() (t skipindex.Stats, ok bool) {
-	if d.source.opts.Fresh {
-		return t, false
+// Sizes implements logql.LazyChunk.
+func (d *describedChunk) Sizes(kind logql.SizeKind) logql.Sizes {
+	if kind == logql.BlockStats && !d.source.opts.Fresh {
+		if stats, ok := skipindex.StatsOf(d.blocks); ok {
+			return logql.Sizes{Stats: stats, Accuracy: logql.Exact}
+		}
 	}
-	return skipindex.StatsOf(d.blocks)
+	return d.countedChunk.Sizes(kind)
 }
 
 // AsBlock implements logql.LazyChunk.
