@@ -265,7 +265,9 @@ func TestCoversAreComparedOnce(t *testing.T) {
 		src := Union(c.members[0], covers, &storedStreams{heldStreams: hold(t, test.longer, 1000)})
 		linesOfAPod(t, src)
 		covers.lost = false
+		covers.opened.Store(0)
 		require.EqualValues(t, 100, linesOfAPod(t, src), name)
+		require.EqualValues(t, pods, covers.opened.Load(), name)
 
 		opened, merged := covers.opened.Load(), mergedBlocks()
 		require.EqualValues(t, 100, linesOfAPod(t, src), name)

@@ -22,20 +22,29 @@ type uncomparedCover struct {
 
 // Open implements logql.LazyChunk.
 func (c *uncomparedCover) Open(ctx context.Context) (*chunk.Chunk, error) {
-	whole, err := c.stored.Open(ctx)
-	if err == nil {
-		c.compared.Do(func() { c.compare(ctx) })
+	stats := logql.FetchStatsOf(ctx)
+	opened, err := c.stored.Open(logql.WithFetchStats(ctx, stats)) // The context may have had no statistics.
+	if err != nil {
+		return nil, err
 	}
-	return whole, err
+	whole := opened
+	if stats.Missing.Load() > 0 {
+		whole = nil // The query may be missing a block of this cover.
+	}
+	c.compared.Do(func() { c.compare(ctx, whole) })
+	return opened, nil
 }
 
 // compare reads with statistics of its own. A lost block shows only there, and the query may not need that block.
-func (c *uncomparedCover) compare(ctx context.Context) {
+// whole is nil unless the caller has all blocks of the cover.
+func (c *uncomparedCover) compare(ctx context.Context, whole *chunk.Chunk) {
 	stats := &logql.FetchStats{Of: logql.FetchStatsOf(ctx).Of}
 	ctx = logql.WithFetchStats(ctx, stats)
-	whole, err := c.stored.Open(ctx)
-	if err != nil {
-		return
+	if whole == nil {
+		var err error
+		if whole, err = c.stored.Open(ctx); err != nil {
+			return
+		}
 	}
 	if found := c.longer.lacks(ctx, whole); found != nil && stats.Missing.Load() == 0 {
 		c.differences.put(c.key, found)
@@ -123,7 +132,7 @@ type coverIndex struct {
 func (x *coverIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
 	c, err := x.stored.Read(ctx, blocks, opts)
 	if err == nil {
-		x.cover.compared.Do(func() { x.cover.compare(ctx) })
+		x.cover.compared.Do(func() { x.cover.compare(ctx, nil) })
 	}
 	return c, err
 }
