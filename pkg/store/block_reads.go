@@ -52,7 +52,7 @@ func (p *chunkRef) CanSkip(predicates []skipindex.Predicate, first, last int64) 
 	if blocks, ok = p.store.skipIndexes.Sifted(p.name.ChunkRef, predicates, p.queryBatch); ok {
 		return blocks, true
 	}
-	if p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, predicates, p.queryBatch) {
+	if ruledOut, _ := p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, predicates, p.queryBatch); ruledOut {
 		return 1, true
 	}
 	return 0, false

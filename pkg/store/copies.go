@@ -38,10 +38,12 @@ func (p *chunkRef) useCopy(ctx context.Context, c *chunk.Chunk) *chunk.Chunk {
 
 // readCopy is Read from the copy of a tiny chunk. It returns nil if the chunk's object has to be read.
 func (o *blockReads) readCopy(ctx context.Context, test *logql.EntryTest) *chunk.Chunk {
-	p := o.lc
-	isRuledOut := func() bool {
-		return test != nil && test.TextTest != nil &&
-			p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, test.Predicates(), p.queryBatch)
+	p, searched := o.lc, false
+	isRuledOut := func() (ruledOut bool) {
+		if !searched && test != nil && test.TextTest != nil {
+			ruledOut, searched = p.store.skipIndexes.CopyRulesOut(&p.name.ChunkRef, test.Predicates(), p.queryBatch)
+		}
+		return ruledOut
 	}
 	if isRuledOut() {
 		return chunk.Placeholder(1)

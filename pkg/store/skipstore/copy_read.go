@@ -67,27 +67,29 @@ func openCopy(c copies.Copy, ref *model.ChunkRef) *chunk.Chunk {
 }
 
 // CopyRulesOut reports whether the cached copy of a chunk of a batch shows that no entry meets the predicates.
-func (s *Store) CopyRulesOut(ref *model.ChunkRef, predicates []skipindex.Predicate, batch *QueryBatch) bool {
+func (s *Store) CopyRulesOut(
+	ref *model.ChunkRef, predicates []skipindex.Predicate, batch *QueryBatch,
+) (ruledOut, searched bool) {
 	if batch == nil {
-		return false
+		return false, false
 	}
 	// If each run of a job has the text, searching their copies is in vain. Then only samples are searched.
 	if n := batch.matchingCopies.Load(); n > maxMatchingCopies && n%maxMatchingCopies != 0 {
 		batch.matchingCopies.Add(1)
-		return false
+		return false, false
 	}
 	c, seg := s.pinCopy(ref, batch)
 	if c == nil {
-		return false
+		return false, false
 	}
 	defer seg.Unpin()
 	if c.MayContain(predicates) {
 		batch.matchingCopies.Add(1)
-		return false
+		return false, true
 	}
 	batch.matchingCopies.Store(0)
 	skippedByCopy.Taken(1)
-	return true
+	return true, true
 }
 
 // FetchCopy returns a chunk from its copy in the bucket, or nil if the caller has to fetch the chunk's object. It calls
