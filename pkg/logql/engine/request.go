@@ -35,6 +35,9 @@ type Query struct {
 	ShardCount uint64
 	// Share, if it is set, restricts the query to its streams.
 	Share *logql.Share
+
+	// LeastLength asks the querier to allow an internal query this length, even if max_query_length is shorter.
+	LeastLength time.Duration
 }
 
 // Common implements Request for the types that embed a Query.
