@@ -2,6 +2,7 @@ package querier_test
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -81,4 +83,62 @@ func TestRulesAndShortQueriesPassLongOnes(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOnlyPartsOfRulesPassTheQueueOfAPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const day = 86400 * second
+		f := newFront(t, nil)
+		now := f.now.UnixNano()
+		for i := range int64(100) {
+			f.add(fmt.Sprint("web", i%20), now-(i+1)*600*second, "panic")
+		}
+		members := newCrew(t, 1, &stallingSource{Queryable: f.src})
+		f.use(t, func(l *limits.Limits, _ *querier.Config, d *querier.Deps) {
+			l.TSDBMaxBytesPerShard, l.MaxEntriesLimitPerQuery = 1, 1
+			d.Caches, d.Peers = querier.Caches{}, members.peers(bare{f.src})
+		}, slowLookups{f.src})
+
+		ctx, cancel := context.WithCancel(ofTenant(t))
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		defer cancel()
+		search := params(t, `{app="old"}`, now-29*day, now)
+		search.Step = time.Hour
+		for range 100 {
+			wg.Go(func() { _, _ = members.members["member-0"].Query(ctx, search.Request()) })
+		}
+		synctest.Wait()
+
+		waits := func(run func() error) bool {
+			t.Helper()
+			began, calls := time.Now(), members.total()
+			require.NoError(t, run())
+			require.Greater(t, members.total(), calls, "the peer got no part")
+			return time.Since(began) > time.Millisecond
+		}
+		p := params(t, `{app=~"web.+"} |= "panic"`, now-day, now)
+		p.Step = time.Hour
+		lines := p.Request().(engine.LogRequest)
+		require.False(t, waits(func() error {
+			_, err := f.q.QueryRule(ctx, `sum(count_over_time(`+p.Text+` [1d]))`, f.now)
+			return err
+		}))
+		require.False(t, waits(func() error {
+			_, err := f.q.QueryRuleLines(ctx, lines)
+			return err
+		}))
+		require.True(t, waits(func() error {
+			_, err := f.q.Scan(querier.WithSource(ctx, querier.RuleSource), lines)
+			return err
+		}))
+	})
+}
+
+// slowLookups keeps a member from running all parts of a query before its peer has taken one.
+type slowLookups struct{ logql.Queryable }
+
+func (s slowLookups) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+	time.Sleep(time.Nanosecond)
+	return s.Queryable.Select(ctx, sel)
 }

@@ -49,7 +49,7 @@ func (q *Querier) PreviewDelete(ctx context.Context, draft deletes.Request, aske
 	var out DraftedLines
 	fetches := &logql.FetchStats{}
 	find := func(ctx context.Context) error {
-		ctx, release, err := q.admit(ctx, draft.Tenant, model.Interval{Start: draft.First, End: draft.Last})
+		ctx, release, err := q.admit(ctx, draft.Tenant, model.Interval{Start: draft.First, End: draft.Last}, false)
 		if err != nil {
 			return err
 		}

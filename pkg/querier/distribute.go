@@ -202,14 +202,14 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Reques
 	return a.result, nil
 }
 
-// call completes a subquery with what the context says, has a member run it, and counts the statistics of its answer.
+// call completes a subquery with the facts of the request, has a member run it, and counts its statistics.
 func (r *request) call(ctx context.Context, member string, sub *subquery) (*answer, error) {
 	if lim := &sub.limits; lim.MaxBytesRead > 0 {
 		lim.MaxBytesRead = max(1, lim.MaxBytesRead-r.engine.Budget.BytesRead())
 	}
 	_, read := sub.reads()
 	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, sub.query), fanout.Delegate(ctx, r.ids, read)
-	sub.policy, sub.rule = labelpolicy.From(ctx), isRule(ctx)
+	sub.policy, sub.rule = labelpolicy.From(ctx), r.rule
 	answer, err := r.q.deps.Peers.Call(ctx, member, appendSubquery(nil, sub))
 	if err != nil {
 		return nil, err
@@ -255,9 +255,6 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	if sub.cacheKey != q.partKey(ids, sub.query) {
 		return appendAnswer(nil, &answer{refused: true}), nil
 	}
-	if sub.rule {
-		ctx = asRule(ctx)
-	}
 	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))
 	defer leave()
 	ctx, addTraffic := countTraffic(ctx)
@@ -273,6 +270,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 		query:   query,
 		read:    read,
 		src:     q.sourceOf(ids),
+		rule:    sub.rule,
 		noCache: true,
 	}
 	r.engine = q.engineLimits(ctx, r.lim)

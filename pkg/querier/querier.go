@@ -173,15 +173,23 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 
 // Query evaluates a request for the tenant or tenants of the context.
 func (q *Querier) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
-	return q.query(ctx, req, false)
+	return q.query(ctx, req, queryOptions{})
 }
 
 // Scan is Query for a user's query whose entries the caller bounds itself: max_entries_limit_per_query does not hold.
 func (q *Querier) Scan(ctx context.Context, req engine.Request) (engine.Result, error) {
-	return q.query(ctx, req, true)
+	return q.query(ctx, req, queryOptions{scan: true})
 }
 
-func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (engine.Result, error) {
+// queryOptions are the privileges of a query. The zero value has none.
+type queryOptions struct {
+	// scan lifts max_entries_limit_per_query.
+	scan bool
+	// rule marks the query of a rule. The source does not, since any client can name one.
+	rule bool
+}
+
+func (q *Querier) query(ctx context.Context, req engine.Request, opts queryOptions) (engine.Result, error) {
 	ids, err := q.tenantIDs(ctx)
 	if err != nil {
 		return engine.Result{}, err
@@ -189,7 +197,7 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 	ctx, _, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
 	lim := q.limitsOf(ctx, ids)
-	if req, err = q.prepare(ctx, ids, lim, req, scan); err != nil {
+	if req, err = q.prepare(ctx, ids, lim, req, opts.scan); err != nil {
 		return engine.Result{}, err
 	}
 	query := req.Common()
@@ -208,6 +216,7 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 	var r *request
 	begin := func(ctx context.Context) *request {
 		r = q.newRequest(ctx, ids, lim, req, run, run.begin())
+		r.rule = opts.rule
 		return r
 	}
 	err = q.inTurn(traced, run, func(ctx context.Context) (err error) {

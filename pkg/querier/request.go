@@ -41,6 +41,8 @@ type request struct {
 	spread *spread
 	// localRuns admits the runs in this process; nil if only the queue bounds them.
 	localRuns *semaphore.Weighted
+	// rule is set for the query of a rule. Its runs wait in no queue, here or on a peer.
+	rule bool
 	// noCache neither reads nor fills the caches.
 	noCache bool
 	id      logql.RequestID
@@ -157,7 +159,7 @@ func (r *request) acquire(ctx context.Context, read model.Interval) (inner conte
 		r.q.registry.wait(r.running, 1)
 		defer r.q.registry.wait(r.running, -1)
 	}
-	inner, release, err = r.q.admit(ctx, strings.Join(r.ids, "|"), read)
+	inner, release, err = r.q.admit(ctx, strings.Join(r.ids, "|"), read, r.rule)
 	waited := time.Since(begin)
 	r.q.metrics.queueSeconds.Observe(waited.Seconds())
 	r.mu.Lock()
@@ -173,9 +175,9 @@ func (r *request) acquire(ctx context.Context, read model.Interval) (inner conte
 // admit lets a run of a tenant begin: that of a rule at once, any other when the queue lets it. It returns the context
 // of the run, which tells the pool of processors whose run it is.
 func (q *Querier) admit(
-	ctx context.Context, tenant string, read model.Interval,
+	ctx context.Context, tenant string, read model.Interval, rule bool,
 ) (inner context.Context, release func(), err error) {
-	owner := &cpupool.Owner{Tenant: tenant, Urgent: isRule(ctx)}
+	owner := &cpupool.Owner{Tenant: tenant, Urgent: rule}
 	inner = cpupool.WithOwner(ctx, owner)
 	if owner.Urgent {
 		membudget.Of(ctx).Prefer()

@@ -9,16 +9,6 @@ import (
 	"logstore/pkg/ruler/rules"
 )
 
-type ruleKey struct{}
-
-// asRule returns the context for the query of a rule. The source alone does not mark it, since any client can name one.
-func asRule(ctx context.Context) context.Context {
-	return context.WithValue(WithSource(ctx, RuleSource), ruleKey{}, true)
-}
-
-// isRule reports whether the context comes from asRule.
-func isRule(ctx context.Context) bool { return ctx.Value(ruleKey{}) != nil }
-
 // QueryRule evaluates the query of a rule as the API would. A result with warnings comes with a *rules.IncompleteError.
 func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]rules.Sample, error) {
 	at := ts.UnixNano()
@@ -26,7 +16,7 @@ func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]
 	if err := p.Parse(); err != nil {
 		return nil, err
 	}
-	res, err := q.Query(asRule(ctx), p)
+	res, err := q.query(WithSource(ctx, RuleSource), p, queryOptions{rule: true})
 	if err != nil {
 		return nil, err
 	}
@@ -48,5 +38,5 @@ func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]
 
 // QueryRuleLines runs a log query of an alert's template.
 func (q *Querier) QueryRuleLines(ctx context.Context, p engine.LogRequest) (engine.Result, error) {
-	return q.Scan(asRule(ctx), p)
+	return q.query(WithSource(ctx, RuleSource), p, queryOptions{scan: true, rule: true})
 }
