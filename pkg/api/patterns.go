@@ -40,11 +40,11 @@ func (a *API) patterns(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if cfg := &a.deps.Patterns.Config; cfg.AtIngest {
+		req.LeastLength = cfg.Keep
+	}
 	var found patterns.Result
 	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-		if cfg := &a.deps.Patterns.Config; cfg.AtIngest {
-			ctx = querier.WithLeastLength(ctx, cfg.Keep)
-		}
 		found, err = a.deps.Patterns.Find(querier.WithInternalQueries(ctx, r.Form.Get("query")), req)
 		return err
 	})

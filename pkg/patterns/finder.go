@@ -44,6 +44,8 @@ type Request struct {
 	Step  int64
 	// Compare also counts the lines of each pattern in the time range of the same length before Range.
 	Compare bool
+	// LeastLength is a length that Range may have even if max_query_length is shorter.
+	LeastLength time.Duration
 }
 
 // Result has the patterns of a request, those with the most lines first.
@@ -79,6 +81,7 @@ func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 
 	m := &mining{cfg: f.Config, source: sample.Source{Querier: f.Querier}, services: map[string]*Miner{}}
 	m.cfg.Resolution = time.Duration(req.Step)
+	m.source.LeastLength = req.LeastLength
 	if ids, err := tenant.IDs(ctx); err == nil && f.Messages != nil {
 		m.cfg.Messages = f.Messages(ids[0])
 	}

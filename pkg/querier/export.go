@@ -81,7 +81,7 @@ func (q *Querier) Export(
 	}
 	ctx, _, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
-	lim := q.limitsOf(ctx, ids)
+	lim := q.limitsOf(ctx, ids, req.LeastLength)
 	req.Origins, req.Export = true, model.Interval{Start: req.Start, End: req.End}
 	req.ExportID = rand.Uint64() | 1
 	prepared, err := q.prepare(ctx, ids, lim, req, true)

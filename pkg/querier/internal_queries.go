@@ -34,23 +34,16 @@ func WithInternalQueries(ctx context.Context, subject string) context.Context {
 	return context.WithValue(ctx, internalKey{}, internal)
 }
 
-type leastLengthKey struct{}
-
-// WithLeastLength returns a context whose internal queries may cover a length even if max_query_length is shorter.
-func WithLeastLength(ctx context.Context, length time.Duration) context.Context {
-	return context.WithValue(ctx, leastLengthKey{}, length)
-}
-
-// limitsOf returns the limits that bind a query of the tenants.
-func (q *Querier) limitsOf(ctx context.Context, ids []string) *limits.Limits {
+// limitsOf returns the limits that bind a query of the tenants. leastLength is engine.Query.LeastLength.
+func (q *Querier) limitsOf(ctx context.Context, ids []string, leastLength time.Duration) *limits.Limits {
 	lim := q.strictest(ids)
 	if ctx.Value(internalKey{}) == nil {
 		return lim
 	}
 
 	lifted := *lim
-	if least, ok := ctx.Value(leastLengthKey{}).(time.Duration); ok && lim.MaxQueryLength > 0 {
-		lifted.MaxQueryLength = max(lim.MaxQueryLength, least)
+	if lim.MaxQueryLength > 0 {
+		lifted.MaxQueryLength = max(lim.MaxQueryLength, leastLength)
 	}
 	lifted.MaxQueryRange = internalRange(&lifted)
 	lifted.MaxEntriesLimitPerQuery = 0

@@ -15,7 +15,9 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/services"
 )
 
 func TestLimitsOfInternalQueries(t *testing.T) {
@@ -90,6 +92,40 @@ func TestLengthOfASample(t *testing.T) {
 
 	_, err = source.Plan(ctx, req)
 	require.ErrorContains(t, err, "exceeds the limit")
-	_, err = source.Plan(querier.WithLeastLength(ctx, time.Hour), req)
+	source.LeastLength = time.Hour
+	_, err = source.Plan(ctx, req)
 	require.NoError(t, err)
+
+	own := params(t, `{app="a"}`, 0, int64(time.Hour)).Request()
+	_, err = source.Query(tenant.Inject(t.Context(), "x"), own)
+	require.ErrorContains(t, err, "exceeds the limit", "the limit binds the user's own query")
+}
+
+func TestLengthOfPatternsAndServices(t *testing.T) {
+	const hour = int64(time.Hour)
+	src := enginetest.New(enginetest.Options{})
+	src.Add(labels.FromStrings("service_name", "a"), model.Entry{Timestamp: 2*hour + 1, Line: "a line"})
+	q := newQuerier(t, func(l *limits.Limits) { l.MaxQueryLength = time.Hour }, src)
+	ctx := querier.WithInternalQueries(tenant.Inject(t.Context(), "x"), "")
+
+	query, err := syntax.ParseLog(`{service_name="a"}`)
+	require.NoError(t, err)
+	find := func(least time.Duration) error {
+		f := patterns.Finder{Config: patterns.DefaultConfig(), Querier: q}
+		f.Config.AtIngest, f.Config.Keep = true, 3*time.Hour
+		_, err := f.Find(ctx, patterns.Request{Query: query, Range: model.Interval{End: 3 * hour}, LeastLength: least})
+		return err
+	}
+	require.NoError(t, find(3*time.Hour))
+	require.ErrorContains(t, find(2*time.Hour), "exceeds the limit")
+	require.ErrorContains(t, find(0), "exceeds the limit", "the tools for agents name no length")
+
+	overview, err := services.Read(ctx, q, services.Request{
+		Range:  model.Interval{Start: 2 * hour, End: 3 * hour},
+		Step:   time.Minute,
+		Shift:  time.Hour,
+		Counts: true,
+	})
+	require.NoError(t, err, "the limit binds each range, not the one query for both")
+	require.Len(t, overview.Services, 1)
 }

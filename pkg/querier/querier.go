@@ -196,7 +196,7 @@ func (q *Querier) query(ctx context.Context, req engine.Request, opts queryOptio
 	}
 	ctx, _, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
-	lim := q.limitsOf(ctx, ids)
+	lim := q.limitsOf(ctx, ids, req.Common().LeastLength)
 	if req, err = q.prepare(ctx, ids, lim, req, opts.scan); err != nil {
 		return engine.Result{}, err
 	}

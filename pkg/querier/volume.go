@@ -162,7 +162,7 @@ func (q *Querier) Volume(ctx context.Context, r VolumeRequest) ([]Volume, error)
 	if err != nil {
 		return nil, err
 	}
-	lim := q.limitsOf(ctx, ids)
+	lim := q.limitsOf(ctx, ids, 0)
 	if !lim.VolumeEnabled {
 		return nil, ErrVolumeDisabled
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
@@ -25,6 +26,8 @@ type Querier interface {
 // Source runs the queries of one request, and keeps their warnings. It is not safe for concurrent use.
 type Source struct {
 	Querier Querier
+	// LeastLength is the engine.Query.LeastLength of all queries.
+	LeastLength time.Duration
 
 	warnings  []string
 	bytesRead int64
@@ -33,6 +36,7 @@ type Source struct {
 // Query runs a query. It parses the text of a request that has no expression.
 func (s *Source) Query(ctx context.Context, req engine.Request) (res engine.Result, err error) {
 	query := req.Common()
+	query.LeastLength = s.LeastLength
 	if query.Expr == nil {
 		if query.Expr, err = syntax.Parse(query.Text); err != nil {
 			return res, err

@@ -54,7 +54,6 @@ func FindNearest(ctx context.Context, q Querier, expr syntax.Expr, interval mode
 	if err != nil {
 		return Nearest{}, err
 	}
-	ctx = querier.WithLeastLength(ctx, math.MaxInt64/2)
 	ctx, cancel := context.WithTimeoutCause(ctx, nearestTime, errTooCostly)
 	defer cancel()
 
@@ -147,7 +146,13 @@ func (w *walk) firstLine(ctx context.Context, queries []*syntax.LogQuery, window
 	for _, query := range queries {
 		text := query.String()
 		res, err := w.querier.Query(querier.WithInternalQueries(ctx, text), engine.LogRequest{
-			Query:     engine.Query{Text: text, Expr: query, Start: window.Start, End: window.End},
+			Query: engine.Query{
+				Text:        text,
+				Expr:        query,
+				Start:       window.Start,
+				End:         window.End,
+				LeastLength: math.MaxInt64 / 2,
+			},
 			Direction: w.direction,
 			Limit:     1,
 			// The empty splits of decades would flood the results cache.

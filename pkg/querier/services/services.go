@@ -230,18 +230,20 @@ func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service
 	queries := [][]time.Duration{{r.Shift}, {0}}
 	length := time.Duration(r.Range.End - r.Range.Start)
 	adjacent := r.Shift >= 0 && r.Shift <= length && r.Shift%r.Step == 0
+	var leastLength time.Duration
 	if adjacent && length <= maxJoined {
 		queries = [][]time.Duration{{r.Shift, 0}}
-		ctx = querier.WithLeastLength(ctx, length+r.Shift)
+		leastLength = length + r.Shift
 	}
 
 	for first, shifts := range queries {
 		p := engine.MetricRequest{
 			Query: engine.Query{
-				Text:  text,
-				Expr:  expr,
-				Start: r.Range.Start + int64(r.Step-shifts[0]),
-				End:   r.Range.End - int64(shifts[len(shifts)-1]),
+				Text:        text,
+				Expr:        expr,
+				Start:       r.Range.Start + int64(r.Step-shifts[0]),
+				End:         r.Range.End - int64(shifts[len(shifts)-1]),
+				LeastLength: leastLength,
 			},
 			Step: r.Step,
 		}
