@@ -1,12 +1,11 @@
 package querier
 
 import (
-	"regexp"
-
 	"logstore/internal/decbuf"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // What an answer depends on besides the query, the limits and the data.
@@ -55,9 +54,6 @@ func (q *Querier) partKey(ids []string, p engine.Request) string {
 	return key
 }
 
-// clock matches the template function that returns the time.
-var clock = regexp.MustCompile(`\bnow\b`)
-
 // readsClock reports whether the answer to an expression may be another one later, from the same data. Of a log query
 // only whether there is a line counts: what comes after its last filter does not matter.
 func readsClock(e syntax.Expr) bool {
@@ -84,12 +80,12 @@ func anyReadsClock(stages []syntax.Stage) bool {
 	for _, s := range stages {
 		switch s := s.(type) {
 		case *syntax.LineFormat:
-			if clock.MatchString(s.Template) {
+			if templatefunc.ReadsClock(s.Template) {
 				return true
 			}
 		case *syntax.LabelFormat:
 			for _, op := range s.Ops {
-				if !op.Rename && clock.MatchString(op.Value) {
+				if !op.Rename && templatefunc.ReadsClock(op.Value) {
 					return true
 				}
 			}

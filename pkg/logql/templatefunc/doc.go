@@ -10,6 +10,6 @@
 //     when its query has ended (steps.go).
 //   - Regular expressions. A template may compute them, so a RegexpCache bounds their memory (regexps.go).
 //
-// funcs.go lists the functions. Those that depend only on their arguments are in staticFuncs; the others are methods
-// of Runner.
+// funcs.go lists the functions. Those that depend only on their arguments are in staticFuncs, and those that read the
+// clock in clockFuncs; the others are methods of Runner.
 package templatefunc

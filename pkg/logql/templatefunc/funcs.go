@@ -41,7 +41,6 @@ var staticFuncs = func() template.FuncMap {
 		"duration":         secondsOf,
 		"duration_seconds": secondsOf,
 
-		"now":             time.Now,
 		"toDate":          toDate,
 		"toDateInZone":    toDateInZone,
 		"unixToTime":      unixToTime,
@@ -54,15 +53,17 @@ var staticFuncs = func() template.FuncMap {
 	return m
 }()
 
+// clockFuncs are the functions that may return another result later, for the same arguments and the same entry.
+var clockFuncs = template.FuncMap{"now": time.Now}
+
 // templateFuncs returns the functions that belong to r's line; for a nil r, where a template is only read, all
 // functions.
 func templateFuncs(r *Runner) template.FuncMap {
 	m := template.FuncMap{}
 	if r == nil {
 		r = &Runner{}
-		for name, f := range staticFuncs {
-			m[name] = f
-		}
+		maps.Copy(m, staticFuncs)
+		maps.Copy(m, clockFuncs)
 	}
 	m["__line__"] = r.currentLine
 	m["__timestamp__"] = r.currentTime

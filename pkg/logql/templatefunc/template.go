@@ -2,6 +2,8 @@ package templatefunc
 
 import (
 	"errors"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -152,7 +154,12 @@ func nodesIn(n parse.Node) []parse.Node {
 // ReadsLine reports whether a template may read the line.
 func ReadsLine(text string) bool { return strings.Contains(text, "__line__") }
 
+var clockNames = regexp.MustCompile(`\b(` + strings.Join(slices.Sorted(maps.Keys(clockFuncs)), "|") + `)\b`)
+
+// ReadsClock reports whether a template may read the clock. No cache may keep a result that depends on such a template.
+func ReadsClock(text string) bool { return clockNames.MatchString(text) }
+
 // ReadsEntry reports whether a template may read the line, its timestamp or the clock.
 func ReadsEntry(text string) bool {
-	return ReadsLine(text) || strings.Contains(text, "__timestamp__") || strings.Contains(text, "now")
+	return ReadsLine(text) || strings.Contains(text, "__timestamp__") || ReadsClock(text)
 }
