@@ -21,14 +21,19 @@ type testSurvivor struct {
 	*Repairer
 	c       *testCluster
 	failing atomic.Bool
+	// hanging keeps a flush from returning.
+	hanging atomic.Bool
 	// cutoffs has the different cutoffs of all attempts to flush. The cluster's lock guards it.
 	cutoffs []time.Time
 	// answers has the results of Answering, if it is set. The cluster's lock guards it.
 	answers chan []string
 }
 
-func (s *testSurvivor) FlushBefore(_ context.Context, cutoff time.Time) error {
+func (s *testSurvivor) FlushBefore(ctx context.Context, cutoff time.Time) error {
 	s.c.locked(func() { s.cutoffs = slices.Compact(append(s.cutoffs, cutoff)) })
+	for s.hanging.Load() && ctx.Err() == nil {
+		time.Sleep(time.Second)
+	}
 	if s.failing.Load() {
 		return errors.New("the bucket takes no chunks")
 	}
@@ -132,6 +137,26 @@ func TestSurvivorFlushesOnceForALoss(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A flush covers only the lines up to its cutoff, however late it ends.
+func TestLossDuringARepairGetsItsOwnFlush(t *testing.T) {
+	inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+		s := c.startSurvivor()
+		s.hanging.Store(true)
+		c.replaceDisk("b")
+		pass(10 * time.Second)
+		require.Equal(t, 1, s.flushes())
+
+		c.replaceDisk("c")
+		pass(10 * time.Second)
+		require.Equal(t, 1, s.flushes(), "the first flush still runs")
+
+		s.hanging.Store(false)
+		pass(2 * tickPeriod)
+		require.Equal(t, 2, s.flushes())
+		require.Empty(t, s.exposed())
+	})
 }
 
 func TestSurvivorDoesNotFlushWithoutALoss(t *testing.T) {
