@@ -257,18 +257,12 @@ func (c *Compactor) leaveBucket(ctx context.Context, b objstore.Bucket) error {
 }
 
 // foldLast merges the events of delete requests into their table before the process ends, unless another member does
-// so: Loki may be the next to read the table, and does not read events. The second call removes the events.
+// so: Loki may be the next to read the table, and does not read events. The second merge removes the events.
 func (c *Compactor) foldLast(ctx context.Context) {
 	if c.deps.Deletes == nil || !c.deps.Deletes.UnmergedEvents(ctx) {
 		return
 	}
-	held, err := c.lock.Acquire(ctx)
-	for range 2 {
-		if err == nil && held {
-			err = c.deps.Deletes.MergeEvents(c.lock.Guard(ctx), nil, c.lock.CheckHeld)
-		}
-	}
-	if err != nil {
+	if err := c.lockAndMergeEvents(ctx, 2); err != nil {
 		c.deps.Logger.Warn("delete requests not merged, retrying at the next start", "err", err)
 	}
 }

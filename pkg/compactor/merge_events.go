@@ -6,7 +6,7 @@ import (
 )
 
 // MergeRequests merges new delete requests and cancellations into their table, if this member leads and is between two
-// passes. A flush calls it, so that a backup which copies the index before the events has them, too. The order in
+// passes. A flush calls it, so that a backup which copies the index before the events has them, too.
 // A backup does not rely on that, so a failure is only logged.
 func (c *Compactor) MergeRequests(ctx context.Context) {
 	done := make(chan struct{})
@@ -33,11 +33,22 @@ func (c *Compactor) mergeBetweenPasses(ctx context.Context) {
 	if requests.Unsettled() != nil || !requests.UnmergedEvents(ctx) {
 		return
 	}
-	held, err := c.lock.Acquire(ctx)
-	if err == nil && held {
-		err = requests.MergeEvents(c.lock.Guard(ctx), nil, c.lock.CheckHeld)
-	}
+	err := c.lockAndMergeEvents(ctx, 1)
 	if err := errors.Join(err, c.lock.ReleaseShared(ctx)); err != nil {
 		c.deps.Logger.Warn("delete requests not merged, retrying in the next pass", "err", err)
 	}
+}
+
+// lockAndMergeEvents takes the compactor's lock, unless another member has it, and merges the events so many times.
+// The caller releases the lock.
+func (c *Compactor) lockAndMergeEvents(ctx context.Context, times int) error {
+	if held, err := c.lock.Acquire(ctx); err != nil || !held {
+		return err
+	}
+	for range times {
+		if err := c.deps.Deletes.MergeEvents(c.lock.Guard(ctx), nil, c.lock.CheckHeld); err != nil {
+			return err
+		}
+	}
+	return nil
 }
