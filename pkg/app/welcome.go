@@ -88,11 +88,7 @@ func (a *App) gossipOpenTo(addrs []string) string {
 // gossipAddresses returns the addresses on which a member of a cluster listens for gossip.
 func (a *App) gossipAddresses() (addrs []string) {
 	gossip := a.set.Ring.Gossip
-	hosts := gossip.BindAddrs
-	if len(hosts) == 0 {
-		hosts = []string{""}
-	}
-	for _, host := range hosts {
+	for _, host := range gossip.BindHosts() {
 		addrs = append(addrs, net.JoinHostPort(host, strconv.Itoa(gossip.BindPort)))
 	}
 	return addrs

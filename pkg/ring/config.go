@@ -119,6 +119,14 @@ type Gossip struct {
 	resolver  func(names []string) ([]string, map[string]error) // of tests; nil: DNS
 }
 
+// BindHosts returns the hosts to listen on, at least one. The empty host stands for all addresses.
+func (g *Gossip) BindHosts() []string {
+	if len(g.BindAddrs) == 0 {
+		return []string{""}
+	}
+	return g.BindAddrs
+}
+
 // DefaultConfig returns the configuration of a single member, with Loki's defaults.
 func DefaultConfig() Config {
 	return Config{

@@ -66,12 +66,8 @@ func listenTCP(g *gossip) (memberlist.Transport, int, error) {
 		slots: make(chan struct{}, maxConns), senders: map[string]chan []byte{}, conns: map[net.Conn]struct{}{},
 	}
 	t.ctx, t.stop = context.WithCancel(context.Background())
-	addrs := g.cfg.BindAddrs
-	if len(addrs) == 0 {
-		addrs = []string{""}
-	}
 	port := g.cfg.BindPort
-	for _, addr := range addrs {
+	for _, addr := range g.cfg.BindHosts() {
 		l, err := t.network().Listen(t.ctx, "tcp", net.JoinHostPort(addr, strconv.Itoa(port)))
 		if err != nil {
 			return nil, 0, errors.Join(fmt.Errorf("cannot listen for gossip on %s port %d (memberlist.bind_addr, bind_port): %w", addr, port, err), t.Shutdown())

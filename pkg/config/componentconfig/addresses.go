@@ -73,11 +73,7 @@ func (s *Settings) sockets() []socket {
 // gossipSockets returns the sockets of the block memberlist, whether or not the process gossips.
 func (s *Settings) gossipSockets() (sockets []socket) {
 	members := &s.cfg.Memberlist
-	hosts := members.BindAddrs
-	if len(hosts) == 0 {
-		hosts = []string{""}
-	}
-	for _, host := range hosts {
+	for _, host := range members.BindHosts() {
 		sockets = append(sockets, socket{"memberlist.bind_addr", host, "memberlist.bind_port", members.BindPort, false})
 	}
 	return sockets
