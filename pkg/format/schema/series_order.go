@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math/bits"
 	"slices"
@@ -64,20 +65,72 @@ func MergeSeries(lists ...[]Series) []Series {
 	return out
 }
 
-// seriesMerge is a merge sort of lists. It numbers their series in the order of the lists.
+// Keyed is a small item that stands for a series in a Merger.
+type Keyed[T any] struct {
+	// prefix decides most comparisons without a look at the series.
+	prefix uint64
+	Item   T
+}
+
+// KeyedBy returns an item for the series with an ID.
+func KeyedBy[T any](id *SeriesID, item T) Keyed[T] { return Keyed[T]{prefix: id.prefix(), Item: item} }
+
+// Merger is a merge sort of numbered lists, each ascending by series ID without duplicates.
+type Merger[T any] struct {
+	// Append appends the items of a list to dst. It is called in the order of the lists.
+	Append func(dst []Keyed[T], list int) []Keyed[T]
+	// Compare compares the IDs of two items.
+	Compare func(a, b T) int
+	// Join returns one item for two with the same ID. If it is nil, the item of the earlier list is kept.
+	Join func(earlier, later T) T
+}
+
+// Merge returns one item for each ID, in ascending order. There is at least one list, and total counts all their items.
+func (m *Merger[T]) Merge(lists, total int) []Keyed[T] {
+	return m.merge(make([]Keyed[T], 0, total), 0, lists, new([]Keyed[T]))
+}
+
+// merge returns the items of the lists [from, to) in dst, which is empty and has the capacity for all of them.
+// scratch holds the left run. As a field of m, it would move the functions of m to the heap.
+func (m *Merger[T]) merge(dst []Keyed[T], from, to int, scratch *[]Keyed[T]) []Keyed[T] {
+	if to-from == 1 {
+		return m.Append(dst, from)
+	}
+	left := m.merge(dst, from, (from+to)/2, scratch)
+	right := m.merge(left[len(left):], (from+to)/2, to, scratch)
+	// The result overwrites the left run, but never overtakes the unread part of the right one.
+	*scratch = append((*scratch)[:0], left...)
+	left = *scratch
+	for len(left) > 0 && len(right) > 0 {
+		a, b := left[0], right[0]
+		order := cmp.Compare(a.prefix, b.prefix)
+		if order == 0 {
+			order = m.Compare(a.Item, b.Item)
+		}
+		switch {
+		case order < 0:
+			dst, left = append(dst, a), left[1:]
+		case order > 0:
+			dst, right = append(dst, b), right[1:]
+		default:
+			if m.Join != nil {
+				a.Item = m.Join(a.Item, b.Item)
+			}
+			dst, left, right = append(dst, a), left[1:], right[1:]
+		}
+	}
+	return append(append(dst, left...), right...)
+}
+
+// seriesMerge numbers the series of some lists in the order of the lists.
 type seriesMerge struct {
 	series []*Series
 	// next has, for each series, the number of the next one with the same ID.
 	next []uint32
-	// scratch holds the left run of a merge.
-	scratch []seriesChain
 }
 
 // seriesChain is the series that have one ID, linked by seriesMerge.next.
-type seriesChain struct {
-	prefix      uint64
-	first, last uint32
-}
+type seriesChain struct{ first, last uint32 }
 
 func mergeLists(lists [][]Series) []Series {
 	total := 0
@@ -85,56 +138,31 @@ func mergeLists(lists [][]Series) []Series {
 		total += len(list)
 	}
 	m := seriesMerge{series: make([]*Series, 0, total), next: make([]uint32, total)}
-	chains := m.sort(make([]seriesChain, 0, total), lists)
+	merger := Merger[seriesChain]{
+		Append: func(dst []Keyed[seriesChain], list int) []Keyed[seriesChain] {
+			for i := range lists[list] {
+				s, n := &lists[list][i], uint32(len(m.series))
+				m.series = append(m.series, s)
+				dst = append(dst, KeyedBy(&s.ID, seriesChain{first: n, last: n}))
+			}
+			return dst
+		},
+		Compare: func(a, b seriesChain) int { return m.series[a.first].ID.Compare(&m.series[b.first].ID) },
+		Join: func(a, b seriesChain) seriesChain {
+			m.next[a.last] = b.first
+			return seriesChain{first: a.first, last: b.last}
+		},
+	}
+	chains := merger.Merge(len(lists), total)
 	out := make([]Series, len(chains))
-	for i, c := range chains {
+	for i := range chains {
+		c := chains[i].Item
 		out[i] = *m.series[c.first]
 		if c.first != c.last {
 			out[i].Chunks = m.chunksOf(c)
 		}
 	}
 	return out
-}
-
-// sort returns the chains of some lists, ascending by ID. It puts them into dst, which is empty and has the capacity.
-func (m *seriesMerge) sort(dst []seriesChain, lists [][]Series) []seriesChain {
-	if len(lists) == 1 {
-		for i := range lists[0] {
-			s, n := &lists[0][i], uint32(len(m.series))
-			m.series = append(m.series, s)
-			dst = append(dst, seriesChain{prefix: s.ID.prefix(), first: n, last: n})
-		}
-		return dst
-	}
-	left := m.sort(dst, lists[:len(lists)/2])
-	right := m.sort(left[len(left):], lists[len(lists)/2:])
-	// The result overwrites the left run, but never overtakes the unread part of the right one.
-	m.scratch = append(m.scratch[:0], left...)
-	left = m.scratch
-	for len(left) > 0 && len(right) > 0 {
-		a, b := left[0], right[0]
-		switch order := m.compare(a, b); {
-		case order < 0:
-			dst, left = append(dst, a), left[1:]
-		case order > 0:
-			dst, right = append(dst, b), right[1:]
-		default:
-			m.next[a.last] = b.first
-			a.last = b.last
-			dst, left, right = append(dst, a), left[1:], right[1:]
-		}
-	}
-	return append(append(dst, left...), right...)
-}
-
-func (m *seriesMerge) compare(a, b seriesChain) int {
-	switch {
-	case a.prefix < b.prefix:
-		return -1
-	case a.prefix > b.prefix:
-		return 1
-	}
-	return m.series[a.first].ID.Compare(&m.series[b.first].ID)
 }
 
 // chunksOf returns the chunks of a chain in a new list: those of the series may be shared.

@@ -1,16 +1,9 @@
 package series
 
-import (
-	"cmp"
-	"encoding/binary"
-
-	"logstore/pkg/format/schema"
-)
+import "logstore/pkg/format/schema"
 
 // setStream names a stream by the number of its set, and its own number there.
 type setStream struct {
-	// prefix is that of the stream's ID. It decides most comparisons without a look at the set.
-	prefix uint64
 	set    uint32
 	number uint32
 }
@@ -28,55 +21,22 @@ func Union(sets []*Set, matched [][]uint32) []schema.Series {
 	if len(sets) == 1 {
 		return sets[0].At(matched[0])
 	}
-	u := setUnion{sets: sets, matched: matched}
-	merged := u.merge(make([]setStream, 0, total), 0, len(sets))
+	id := func(s setStream) *schema.SeriesID { return &sets[s.set].ids[s.number] }
+	merger := schema.Merger[setStream]{
+		Append: func(dst []schema.Keyed[setStream], set int) []schema.Keyed[setStream] {
+			ids := sets[set].ids
+			for _, n := range matched[set] {
+				dst = append(dst, schema.KeyedBy(&ids[n], setStream{set: uint32(set), number: n}))
+			}
+			return dst
+		},
+		Compare: func(a, b setStream) int { return id(a).Compare(id(b)) },
+	}
+	merged := merger.Merge(len(sets), total)
 	list := make([]schema.Series, len(merged))
-	for i, s := range merged {
-		list[i] = schema.Series{ID: *u.id(s), Labels: sets[s.set].labels[s.number]}
+	for i := range merged {
+		s := merged[i].Item
+		list[i] = schema.Series{ID: *id(s), Labels: sets[s.set].labels[s.number]}
 	}
 	return list
-}
-
-type setUnion struct {
-	sets    []*Set
-	matched [][]uint32
-	// scratch holds the left run of a merge.
-	scratch []setStream
-}
-
-func (u *setUnion) id(s setStream) *schema.SeriesID { return &u.sets[s.set].ids[s.number] }
-
-// merge returns the streams of the sets [from, to) in dst, which is empty and has the capacity for all of them.
-func (u *setUnion) merge(dst []setStream, from, to int) []setStream {
-	if to-from == 1 {
-		ids := u.sets[from].ids
-		for _, n := range u.matched[from] {
-			dst = append(dst, setStream{prefix: binary.BigEndian.Uint64(ids[n][:]), set: uint32(from), number: n})
-		}
-		return dst
-	}
-	left := u.merge(dst, from, (from+to)/2)
-	right := u.merge(left[len(left):], (from+to)/2, to)
-	// The result overwrites the left run, but never overtakes the unread part of the right one.
-	u.scratch = append(u.scratch[:0], left...)
-	for _, s := range u.scratch {
-		for ; len(right) > 0; right = right[1:] {
-			order := u.compare(right[0], s)
-			if order > 0 {
-				break
-			}
-			if order < 0 {
-				dst = append(dst, right[0])
-			}
-		}
-		dst = append(dst, s)
-	}
-	return append(dst, right...)
-}
-
-func (u *setUnion) compare(a, b setStream) int {
-	if a.prefix != b.prefix {
-		return cmp.Compare(a.prefix, b.prefix)
-	}
-	return u.id(a).Compare(u.id(b))
 }
