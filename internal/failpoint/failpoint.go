@@ -49,9 +49,6 @@ func New(name, doc string) *Point {
 	return p
 }
 
-// Name returns the name of the point.
-func (p *Point) Name() string { return p.name }
-
 // Hit runs the action of the point. It returns nil unless the action is "error".
 func (p *Point) Hit() error {
 	a := p.action.Load()

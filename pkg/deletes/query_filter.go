@@ -28,11 +28,6 @@ type Filters struct {
 // Len returns the number of parts that are applied to all chunks.
 func (f Filters) Len() int { return len(f.waiting.overlapping(math.MinInt64, math.MaxInt64, f.now)) }
 
-// Touch reports whether entries of a stream within a closed span may be filtered.
-func (f Filters) Touch(lbls labels.Labels, first, last int64) bool {
-	return len(f.waiting.forStream(lbls, first, last, f.now)) > 0
-}
-
 // QueryFilter returns a Queryable without the entries that are still to be deleted. filters returns the filters of a
 // tenant; it is called once for each Select.
 func QueryFilter(src logql.Queryable, filters func(tenant string) Filters) logql.Queryable {
