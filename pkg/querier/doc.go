@@ -9,6 +9,10 @@
 // Packages detected, logdiff, search, services and tail are clients of the querier. Tails evaluate pushed lines
 // themselves, by the rules of a LiveQuery (live.go).
 //
+// A fact of one query is a field of its request. The context has only what all queries of a client's call inherit
+// (internal_queries.go, warnings.go, the source and the tags), and what the sources of lines need behind
+// logql.Queryable (surveys, fetch statistics, memoryanswers.go).
+//
 // # How a request is split
 //
 //   - A metric query over a range is cut into splits of time, at multiples of a fixed length. The cache may have
