@@ -86,6 +86,8 @@ check_new_shell() {
 if (($# == 0)); then
 	check gofmt check_gofmt cmd pkg internal integration deploy bench
 	check golangci-lint golangci ./...
+	# Only this package has files with the tag. For the whole tree, the tag would compile all its importers again.
+	check "golangci-lint (tag shortcuts)" golangci --build-tags shortcuts --enable "$strict" ./internal/shortcut
 	check_web tsc tsc --noEmit -p ui
 else
 	printf '%s\n' "${@#./}" | sort -u >"$work/chosen"

@@ -2,7 +2,8 @@
 # Runs one part of make test, for all its packages or for some: quick.sh PART [PACKAGE...]
 #
 #   short        the tests beside the code with -short, except the random comparisons
-#   comparisons  the whole random comparisons, with the check for reads after mapped.Pins.Release
+#   comparisons  the whole random comparisons, with the check for reads after mapped.Pins.Release, and with
+#                further rounds in which shortcuts are off
 #   model-short  a few random histories of the model test, and all saved histories
 #   smoke        the binary: Loki's recorded answers, a restart, kill -9 on an S3 server, three members, and the
 #                record of readings
@@ -34,9 +35,9 @@ short) GOFLAGS="$("${GO:-go}" env GOFLAGS) -short -skip=$comparisons" ./scripts/
 comparisons)
 	(($# > 0)) || set -- ./pkg/... ./internal/... ./cmd/...
 	packages=$(packages_with "$comparisons" "$@")
-	# Only the importers of package mapped are compiled again for the tag.
+	# Only the importers of the packages mapped and shortcut are compiled again for the tags.
 	# shellcheck disable=SC2086 # Each word is a package.
-	[[ -z $packages ]] || TEST_REUSE=1 ./scripts/go-test.sh -tags invariants -run "$comparisons" $packages
+	[[ -z $packages ]] || TEST_REUSE=1 ./scripts/go-test.sh -tags invariants,shortcuts -run "$comparisons" $packages
 	;;
 model-short) ./scripts/go-test.sh -short ./integration/model ;;
 smoke)
