@@ -188,7 +188,7 @@ func (w *Workload) wrong(t *testing.T, base string) (wrong string, warned bool) 
 	seen := map[string]int{}
 	for n := range w.writers {
 		for i := range streamsPerWriter {
-			lines, late := queryPages(t, base, fmt.Sprintf(`{app="%s", writer="%d", stream="%d"}`, w.app, n, i), w.Base.Add(-time.Second), time.Now().Add(time.Hour))
+			lines, late := QueryAllOnce(t, base, fmt.Sprintf(`{app="%s", writer="%d", stream="%d"}`, w.app, n, i), w.Base.Add(-time.Second), time.Now().Add(time.Hour))
 			warned = warned || late
 			for _, line := range lines {
 				seen[line]++
@@ -228,15 +228,15 @@ func (w *Workload) wrong(t *testing.T, base string) (wrong string, warned bool) 
 func QueryAll(t *testing.T, base, query string, start, end time.Time) []string {
 	t.Helper()
 	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		lines, warned := queryPages(t, base, query, start, end)
+		lines, warned := QueryAllOnce(t, base, query, start, end)
 		if !warned || time.Since(began) > 30*time.Second {
 			return lines
 		}
 	}
 }
 
-// queryPages returns all lines of a selector, page by page, and whether a result had a warning.
-func queryPages(t *testing.T, base, query string, start, end time.Time) (lines []string, warned bool) {
+// QueryAllOnce returns all lines of a selector, page by page, and whether a result had a warning.
+func QueryAllOnce(t *testing.T, base, query string, start, end time.Time) (lines []string, warned bool) {
 	t.Helper()
 	const page = 5000
 	from := start.UnixNano()

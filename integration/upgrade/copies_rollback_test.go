@@ -122,6 +122,16 @@ func (j *copiedJobs) lines() []string {
 	return harness.QueryAll(j.t, j.URL, `{app="job"}`, j.begin, time.Now())
 }
 
+// checkSecretIsHidden queries until the lines of all other chunks have come. No answer may have the secret. The lost
+// chunk causes a warning that stays, so QueryAll would only wait for its timeout, and drop the first answers.
+func (j *copiedJobs) checkSecretIsHidden() {
+	harness.Eventually(j.t, time.Minute, "the other chunks are read", func() bool {
+		lines, _ := harness.QueryAllOnce(j.t, j.URL, `{app="job"}`, j.begin, time.Now())
+		require.NotContains(j.t, lines, jobSecret)
+		return len(lines) >= 2*jobRuns-2
+	})
+}
+
 func (j *copiedJobs) deleteSecret() {
 	params := url.Values{"query": {`{app="job"} |= "alice"`}, "start": {fmt.Sprint(j.begin.Unix())}}
 	params.Set("end", fmt.Sprint(j.begin.Add(2*time.Hour).Unix()))
@@ -146,6 +156,7 @@ func (j *copiedJobs) waitErased() {
 // TestCopiesAcrossRollback has $LOGSTORE_OLD erase the copies that this version has written. Without that variable,
 // this version erases them.
 func TestCopiesAcrossRollback(t *testing.T) {
+	t.Parallel()
 	old := os.Getenv("LOGSTORE_OLD")
 	t.Run("delete request", func(t *testing.T) {
 		j := newCopiedJobs(t)
@@ -167,6 +178,7 @@ func TestCopiesAcrossRollback(t *testing.T) {
 }
 
 func TestCopyOfLostChunkIsErased(t *testing.T) {
+	t.Parallel()
 	for name, lose := range map[string]func(string) error{
 		"missing": os.Remove,
 		"damaged": func(path string) error { return os.Truncate(path, 100) },
@@ -178,13 +190,14 @@ func TestCopyOfLostChunkIsErased(t *testing.T) {
 			harness.Eventually(t, time.Minute, "the copy is cached", func() bool { return len(j.lines()) == 2*jobRuns })
 			j.deleteSecret()
 			require.Empty(t, j.holders(jobSecret))
-			require.NotContains(t, j.lines(), jobSecret)
+			j.checkSecretIsHidden()
 		})
 	}
 }
 
 // TestLateCopyOfLostChunk puts the bundles back after a delete request, as a hung member does, and changes the leader.
 func TestLateCopyOfLostChunk(t *testing.T) {
+	t.Parallel()
 	for name, recorded := range map[string]bool{"the loss is recorded": true, "as after 0.9.0": false} {
 		t.Run(name, func(t *testing.T) {
 			j := newCopiedJobs(t)
@@ -202,9 +215,7 @@ func TestLateCopyOfLostChunk(t *testing.T) {
 			}
 			j.start("", "", "1s")
 			for range 3 { // From the bundle, and then from the cache.
-				lines := j.lines()
-				require.NotContains(t, lines, jobSecret)
-				require.GreaterOrEqual(t, len(lines), 2*jobRuns-2)
+				j.checkSecretIsHidden()
 				params := url.Values{"query": {`count_over_time({app="job"} |= "alice" [5d])`}}
 				_, counts, err := j.Get("/loki/api/v1/query?" + params.Encode())
 				require.NoError(t, err)
@@ -212,6 +223,7 @@ func TestLateCopyOfLostChunk(t *testing.T) {
 			}
 			if recorded {
 				j.waitErased()
+				j.checkSecretIsHidden()
 			}
 		})
 	}
