@@ -30,6 +30,7 @@ type tailFrameJSON struct {
 
 // TestTailUnderLoad opens a tail while several clients push, some of them thousands of lines at once. It checks that
 // every line is sent once: those from before, during and after the start of the tail.
+// It runs alone, because a tail drops lines if its reader falls behind.
 func TestTailUnderLoad(t *testing.T) {
 	p := startMultiTenant(t)
 	const writers, pushes, small, large = 4, 60, 20, 3000

@@ -112,6 +112,7 @@ func (rc *spanReceiver) wait(t testing.TB, id, root string, members int, names .
 }
 
 // TestTraces sends pushes and queries with a traceparent header, and checks their spans on two members.
+// It runs alone, because it sets an environment variable.
 func TestTraces(t *testing.T) {
 	t.Setenv("OTEL_BSP_SCHEDULE_DELAY", "100")
 	rc := newSpanReceiver(t)

@@ -42,6 +42,7 @@ func spreadAnswer(t *testing.T, base, query string, start, end time.Time) (resul
 
 // TestQueriesAreSpread queries a member that distributes parts of its queries over all three, and compares the results
 // with those of one that executes them alone: from memory and after a member was killed, and also while it is killed.
+// It runs alone, because it expects parts on each member, and queries avoid a slow member.
 func TestQueriesAreSpread(t *testing.T) {
 	c := harness.NewCluster(t, 3, "-querier.tsdb-max-bytes-per-shard=256KB", "-querier.cache-results=false")
 	w := harness.NewWorkload(8)

@@ -15,6 +15,7 @@ import (
 // TestCompose checks that the files that docker-compose.yaml mounts exist, and that its members accept their
 // configuration. scripts/compose-test.sh starts the containers.
 func TestCompose(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile(filepath.Join(harness.Root, "docker-compose.yaml"))
 	require.NoError(t, err)
 	mounts := regexp.MustCompile(`\./(deploy[^:"\s]*):`).FindAllSubmatch(text, -1)

@@ -107,6 +107,7 @@ func TestDashboardRefresh(t *testing.T) {
 }
 
 // TestManyQueriesInLittleMemory runs fifty mixed queries concurrently on a process with a memory limit of 512 MiB.
+// It runs alone, because the peak of memory depends on the CPU time that the garbage collector gets.
 func TestManyQueriesInLittleMemory(t *testing.T) {
 	p := harness.NewProcess(t, t.TempDir(), append([]string{"-querier.query-timeout=5m", "-server.http-write-timeout=5m"}, freely...)...)
 	p.Env = append(p.Env, "GOMEMLIMIT=512MiB")

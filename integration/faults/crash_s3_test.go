@@ -89,6 +89,7 @@ func TestCrashS3(t *testing.T) {
 
 // TestS3Away makes the bucket unresponsive while lines are pushed. The store accepts them until its memory limit, and
 // then rejects pushes with the reason. When the bucket is available again, everything is uploaded.
+// It runs alone, because it pushes as fast as it can, and bounds the peak of memory.
 func TestS3Away(t *testing.T) {
 	_, proxy, url := harness.StartS3(t, 1)
 	dir := t.TempDir()

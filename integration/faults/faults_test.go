@@ -159,6 +159,7 @@ func fill(t testing.TB, path string) {
 
 // TestClusterFaults causes one fault after the other in a cluster under load, and checks that no push is lost, no query
 // fails, and every acknowledged line is found once, during and after the fault.
+// It runs alone, because a slow member would be a second fault.
 func TestClusterFaults(t *testing.T) {
 	c := harness.NewCluster(t, 2)
 	c.Size = 3

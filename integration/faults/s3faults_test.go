@@ -16,6 +16,7 @@ import (
 
 // TestS3Faults reads a bucket with each of the faults of S3 in turn, and checks that a process that has only the bucket
 // returns correct results, and that the command check finds no problem.
+// It runs alone, because it bounds the peak of memory, and an answer that takes a second would be a further fault.
 func TestS3Faults(t *testing.T) {
 	_, proxy, url := harness.StartS3(t, 1)
 	dir := t.TempDir()

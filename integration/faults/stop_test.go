@@ -20,6 +20,7 @@ import (
 
 // TestStopAndRestart stops the process under load, and checks that all acknowledged lines are in the bucket then, so
 // that a start without the WAL and the local index finds them.
+// It runs alone, because it bounds the time of a stop, and its load depends on what is pushed in a fixed time.
 func TestStopAndRestart(t *testing.T) {
 	dir := t.TempDir()
 	p := harness.NewProcess(t, dir, "-config.file="+harness.WriteConfig(t, dir, smallChunks))

@@ -17,6 +17,7 @@ import (
 
 // A period is taken back, and its bucket is lost. The first store has an old copy with a request that was cancelled.
 func TestUnsettledStateWaitsForTheOperator(t *testing.T) {
+	t.Parallel()
 	const command = "logstore settle-state"
 	s := newPeriodStores(t)
 	before, after := layout{first: "filesystem"}, layout{first: "filesystem", next: "one"}
@@ -71,6 +72,7 @@ func TestUnsettledStateWaitsForTheOperator(t *testing.T) {
 }
 
 func TestFlushWaitsForTheBucket(t *testing.T) {
+	t.Parallel()
 	s := newPeriodStores(t)
 	p := s.newProcess()
 	s.run(p, layout{first: "one"})

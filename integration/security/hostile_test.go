@@ -244,6 +244,7 @@ ruler: {enable_api: true}
 // TestHostileSizes sends well-formed requests of one, ten and a hundred times the usual size to a store with little
 // memory. It checks that none crashes the store or fails other requests, and that ten times the size allocates about
 // ten times the bytes, not a hundred times. make soak also bounds the CPU time, and the delay of other requests.
+// It runs alone, because the peak of memory depends on the CPU time that the garbage collector gets.
 func TestHostileSizes(t *testing.T) {
 	sizes := []int{512}
 	if harness.Soak() {

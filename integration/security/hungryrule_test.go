@@ -16,6 +16,7 @@ import (
 
 // TestHungryRule adds rules that need too much memory, and one that does not. The former fail with an error that names
 // them, and the latter is evaluated, before and after the process is killed and restarted.
+// It runs alone, because it uses the same control group as TestHostileSizes.
 func TestHungryRule(t *testing.T) {
 	dir := t.TempDir()
 	p := harness.NewProcess(t, dir, "-config.file="+harness.WriteConfig(t, dir, hostileConfig, "{{DIR}}", dir))

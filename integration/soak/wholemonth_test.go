@@ -159,6 +159,7 @@ func (m *wholeMonth) roundTrips(address string, q *question) int {
 // TestWholeMonth runs typical queries on a store with a month of logs in S3, and logs the cost of the first run in a
 // new process, and of the second one. One day is pushed, and the others are copies of it. A soak run takes ten minutes
 // and 13 GB of disk for 100 GB of lines.
+// It runs alone, because it measures the time of each query.
 func TestWholeMonth(t *testing.T) {
 	const nowhere, noTrace = "5e0c29aa-41d2-4b6e-9d1c-0a1b2c3d4e5f", "5e0c29aa41d24b6e9d1c0a1b2c3d4e5f"
 	s3 := testservers.StartVersityGW(t, "chunks")

@@ -54,6 +54,7 @@ func nodeTests(t *testing.T, file string, env ...string) {
 }
 
 // TestUI tests the web page in a real browser.
+// It runs alone, because it is long, and its lines must stay within ranges that end at the present.
 func TestUI(t *testing.T) {
 	p := harness.NewProcess(t, t.TempDir(), "-pattern-ingester.enabled=true")
 	p.Start()
@@ -119,6 +120,7 @@ func TestUIForgery(t *testing.T) {
 }
 
 // TestUICluster tests the pages about the process on a cluster under load, of which one member was killed.
+// It runs alone, because it must find and stop a query before that query ends by itself.
 func TestUICluster(t *testing.T) {
 	c := harness.NewCluster(t, 3, "-ruler.evaluation-interval=1s", "-ruler.poll-interval=1s", "-compactor.retention-enabled=true", "-store.retention=720h")
 	first, last := c.Members[0], c.Members[2]
