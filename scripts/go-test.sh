@@ -7,6 +7,8 @@
 # TEST_REUSE=1 reuses the results of unchanged packages, unless CI is set. It is not for integration tests: go test does
 # not know that they depend on the binary.
 #
+# TEST_EARLIER may name the results of make test for the same sources. Tests that have passed whole there are left out.
+#
 # Temporary files are in memory if there is room, because the tests spend much of their time in fsync otherwise.
 # TEST_ON_DISK=1 leaves them in the usual directory.
 set -euo pipefail
@@ -16,6 +18,26 @@ scripts=$(dirname "$0")
 flags=(-vet=off '-ldflags=-s -w' -timeout=45m -p $(($(getconf _NPROCESSORS_ONLN) + 1)))
 reuses() { [[ -n ${TEST_REUSE:-} && -z ${CI:-} ]]; }
 reuses || flags+=(-count=1)
+
+if [[ -n ${TEST_EARLIER:-} ]]; then
+	chosen=. packages=()
+	while (($# > 0)); do
+		case $1 in
+		-run) chosen=$2 && shift ;;
+		./* | logstore/*) packages+=("$1") ;;
+		*) flags+=("$1") ;;
+		esac
+		shift
+	done
+	left=$("${GO:-go}" list -f '{{.ImportPath}} {{.Dir}}' "${packages[@]}" |
+		"${GO:-go}" -C "$scripts/.." run ./integration/harness/testsleft -earlier "$TEST_EARLIER" -run "$chosen" \
+			-passed "$(mktemp "$TEST_RESULTS/tests.earlier.XXXXXX")")
+	[[ -n $left ]] || { echo "make test has run these tests." && exit; }
+	# go test takes one pattern for all packages, so a test runs again if another package has left one of its name.
+	names=$(cut -d ' ' -f 2 <<<"$left" | sort -u | paste -s -d '|' -)
+	# shellcheck disable=SC2046 # Each word is a package.
+	set -- -run "^($names)\$" $(cut -d ' ' -f 1 <<<"$left" | uniq)
+fi
 
 # Package needs reads this variable, so that no skip is reused after its program has been installed.
 TEST_MISSING=$("$scripts/missing-tools.sh" names)
@@ -41,8 +63,11 @@ fi
 export TMPDIR
 
 if [[ -n ${TEST_RESULTS:-} ]]; then
+	# Command testsleft reads the form from the name of the file.
+	form=whole
+	[[ " ${GOFLAGS:-} ${flags[*]} $*" != *" -short"* ]] || form=short
 	"$scripts/../bin/gotestsum" --format=standard-quiet --hide-summary=skipped \
-		--jsonfile="$(mktemp "$TEST_RESULTS/tests.XXXXXX")" -- "${flags[@]}" "$@"
+		--jsonfile="$(mktemp "$TEST_RESULTS/tests.$form.XXXXXX")" -- "${flags[@]}" "$@"
 else
 	"${GO:-go}" test "${flags[@]}" "$@"
 fi

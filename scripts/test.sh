@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the parts of make test or of make test-all, or those that PARTS names: test.sh quick|all
 # The last lines have the time of each part, and the tests that have not run.
+# TEST_RESULTS may name a new directory by its absolute path, in which the times and the results then stay.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -21,9 +22,12 @@ for target in $parts; do
 	[[ " $quick " == *" $target "* ]] || only_quick=false tools=local-tools
 done
 
-TEST_RESULTS=$(mktemp -d)
-export TEST_RESULTS
-trap 'rm -rf "$TEST_RESULTS"' EXIT
+work=$(mktemp -d)
+trap 'stop_compiling; rm -rf "$work"' EXIT
+# shellcheck disable=SC2046 # Each word is a process.
+stop_compiling() { kill $(jobs -pr) 2>/dev/null || true; }
+export TEST_RESULTS=${TEST_RESULTS:-$work/results}
+mkdir "$TEST_RESULTS"
 
 chosen() { [[ " $tools build $parts " == *" $1 "* ]]; }
 
@@ -47,8 +51,12 @@ part build
 	for target in smoke comparisons model-short; do part "$target"; done >&3 | part short
 } 3>&1
 
-# The serial integration tests mostly wait, but must get a processor at once when they need one. So only lint runs beside
-# them, with a low priority. On a busy machine, a long test would starve there until it times out.
+# The race detector's packages are compiled whenever a processor is idle. On a busy machine that may never end, so
+# nothing waits for it: the part race compiles the rest, and reports any error.
+if chosen race; then GOTMPDIR=$work ./scripts/race.sh -compile >/dev/null 2>&1 & fi
+
+# The serial integration tests mostly wait, but must get a processor at once when they need one. So only checks run
+# beside them, with a low priority. On a busy machine, a long test would starve there until it times out.
 {
 	for target in lint deploy-check; do part "$target" nice -n 10; done >&3 | part integration-serial
 } 3>&1
@@ -59,6 +67,7 @@ part integration-parallel
 left_to_race=
 if chosen race; then left_to_race=$(./scripts/race.sh -list-whole) || true; fi
 part unit env EXCEPT="$left_to_race"
+stop_compiling
 part race
 
 echo
