@@ -251,10 +251,7 @@ func (r *volumeRun) add(steps []blockplan.Step) {
 // countWithoutLines counts the blocks that statistics or columns answer, and keeps the other steps.
 func (r *volumeRun) countWithoutLines() {
 	blockplan.SortSteps(r.steps)
-	steps := r.steps
-	if blockplan.Tangled(steps, math.MinInt64, math.MaxInt64) {
-		steps = r.planner.Untangle(nil, r.stream.Labels, steps, math.MinInt64, math.MaxInt64)
-	}
+	steps := r.planner.Untangle(nil, r.stream.Labels, r.steps, math.MinInt64, math.MaxInt64, false)
 	r.counting.Lock()
 	defer r.counting.Unlock()
 

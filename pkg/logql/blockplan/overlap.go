@@ -105,11 +105,14 @@ func (s *Step) mayHaveTimeOf(other *Step) bool {
 	return s.Described == nil || !s.Described.HasTimes() || s.Described.Touches(other.First, other.Last)
 }
 
-// Untangle decides about a Tangled chain, of which the entries with low < ts <= high are wanted. It removes the blocks
+// Untangle decides about a chain of steps, of which the entries with low < ts <= high are wanted. It removes the blocks
 // in which columns refuse every entry. Of the others, those that still overlap get the access Merge, and those that
 // are wanted only in part need their lines. The caller releases the slot, and then calls Read.
-func (p *Planner) Untangle(slot *cpupool.Slot, stream labels.Labels, chain []Step, low, high int64) []Step {
-	tangled := len(chain)
+// tangled is set if the caller has already found the chain Tangled.
+func (p *Planner) Untangle(
+	slot *cpupool.Slot, stream labels.Labels, chain []Step, low, high int64, tangled bool,
+) []Step {
+	whole := len(chain)
 	if p.fields != 0 {
 		var scratch columns.Column
 		chain = slices.DeleteFunc(chain, func(s Step) bool {
@@ -119,7 +122,7 @@ func (p *Planner) Untangle(slot *cpupool.Slot, stream labels.Labels, chain []Ste
 
 	for rest := p.setAside(chain); len(rest) > 0; {
 		n, _ := Chain(rest)
-		if unchanged := n == tangled; unchanged || Tangled(rest[:n], low, high) {
+		if known := tangled && n == whole; known || Tangled(rest[:n], low, high) {
 			for i := range rest[:n] {
 				rest[i].merge()
 			}

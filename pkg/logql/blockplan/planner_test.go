@@ -156,7 +156,7 @@ func TestUntangle(t *testing.T) {
 	require.NoError(t, err)
 	plan.Steps = append(plan.Steps, plan.Steps[2])
 
-	plan.Steps = planner.Untangle(nil, stream, plan.Steps, math.MinInt64, math.MaxInt64)
+	plan.Steps = planner.Untangle(nil, stream, plan.Steps, math.MinInt64, math.MaxInt64, false)
 	require.Equal(t, "0 stats, 1 stats, 2 merge (overlap), 2 merge (overlap)", plan.String())
 }
 

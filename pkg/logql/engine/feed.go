@@ -276,7 +276,7 @@ func (f *feed) emit(ctx context.Context, t task) error {
 		if slices.ContainsFunc(t.blocks, func(s blockplan.Step) bool { return !isResident(&s) || s.Columns != nil }) {
 			return f.untangleLater(ctx, t)
 		}
-		t.blocks = f.planner.Untangle(nil, t.stream.labels, t.blocks, t.low, t.high)
+		t.blocks = f.planner.Untangle(nil, t.stream.labels, t.blocks, t.low, t.high, true)
 	}
 
 	f.batch = append(f.batch, t)
@@ -303,7 +303,7 @@ func (f *feed) untangleLater(ctx context.Context, t task) error {
 		defer f.merges.Leave(ticket)
 
 		slot, before := cpupool.NewSlot(ctx), len(t.blocks)
-		t.blocks = f.planner.Untangle(slot, t.stream.labels, t.blocks, t.low, t.high)
+		t.blocks = f.planner.Untangle(slot, t.stream.labels, t.blocks, t.low, t.high, true)
 		if slot.Release(); slot.Err() != nil {
 			return slot.Err()
 		}
