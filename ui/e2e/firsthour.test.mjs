@@ -73,7 +73,10 @@ test('the editor completes a comparison of levels', async () => {
     await open(page, 'explore');
     await page.locator('.cm-content').click();
     await page.keyboard.type(typed);
-    await list.getByText(option, { exact: true }).click();
+    // The editor ignores a click that meets a list which is being replaced.
+    for (let clicks = 0; clicks < 3 && (await page.locator('.cm-content').textContent()) === typed; clicks++) {
+      await list.getByText(option, { exact: true }).click();
+    }
     assert.equal(await page.locator('.cm-content').textContent(), want);
   }
 });
