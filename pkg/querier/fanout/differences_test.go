@@ -20,6 +20,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/chunktest"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
@@ -265,9 +266,7 @@ func TestCoversAreComparedOnce(t *testing.T) {
 		src := Union(c.members[0], covers, &storedStreams{heldStreams: hold(t, test.longer, 1000)})
 		linesOfAPod(t, src)
 		covers.lost = false
-		covers.opened.Store(0)
 		require.EqualValues(t, 100, linesOfAPod(t, src), name)
-		require.EqualValues(t, pods, covers.opened.Load(), name)
 
 		opened, merged := covers.opened.Load(), mergedBlocks()
 		require.EqualValues(t, 100, linesOfAPod(t, src), name)
@@ -275,4 +274,13 @@ func TestCoversAreComparedOnce(t *testing.T) {
 		require.Equal(t, merged, mergedBlocks(), name)
 		require.EqualValues(t, len(test.memory)/pods, linesOfAPod(t, Union(c.members[0])), "%s, deleted", name)
 	}
+}
+
+func TestCoverIsOpenedOnceToBeReadAndCompared(t *testing.T) {
+	entries := chunktest.Entries(0, 100)
+	covers := &storedStreams{heldStreams: holdOne(t, entries[:60])}
+	src := Union(startMembers(t, []*heldStreams{holdOne(t, entries[10:])}).members[0], covers)
+	require.Len(t, linesOf(t, []logql.LazyChunk{lastChunkOf(t, src)}), 60)
+	require.Len(t, linesOf(t, []logql.LazyChunk{lastChunkOf(t, src)}), 10)
+	require.EqualValues(t, 1, covers.opened.Load())
 }
