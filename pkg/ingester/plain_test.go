@@ -280,8 +280,9 @@ func (c wholeChunk) Bounds() (first, last int64)                    { return c.o
 func (c wholeChunk) Open(ctx context.Context) (*chunk.Chunk, error) { return c.of.Open(ctx) }
 
 // TestSizesAgainstWholeChunks compares what a volume takes from a block index with the assembled chunk.
+// It draws no switches: the size of a head without columns is only an upper bound, and a volume reads such a head.
 func TestSizesAgainstWholeChunks(t *testing.T) {
-	for seed := range difftest.Seeds(t, "PLAIN_SEED", 24) {
+	for seed := range difftest.DistinctSeeds(t, "PLAIN_SEED", 24) {
 		r := refeval.NewRandom(seed).WithSearches()
 		n := randomNode(t, r, r.Entries(50+r.IntN(300), plainBegin, plainSpan))
 		n.sealed()
