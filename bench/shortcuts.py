@@ -227,8 +227,7 @@ def weeks_load(run: Run, args: argparse.Namespace) -> None:
     store.start()
     questions = store.questions(weeks.questions(days), weeks.END)
     measure(store, "weeks", "prefetch tiny-chunks", questions)
-    of_jobs = {name: ask for name, ask in questions.items() if "jobs" in name}
-    measure(store, "weeks, cold", "copy-readahead tiny-chunks", of_jobs, cold=True)
+    measure(store, "weeks, cold", "copy-readahead tiny-chunks", questions, cold=True)
 
 
 LOADS = {
