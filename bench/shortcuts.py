@@ -226,7 +226,7 @@ def weeks_load(run: Run, args: argparse.Namespace) -> None:
     store.bucket.delay_seconds = weeks.BUCKET_DELAY_SECONDS
     store.start()
     questions = store.questions(weeks.questions(days), weeks.END)
-    measure(store, "weeks", "prefetch tiny-chunks", questions)
+    measure(store, "weeks", "tiny-chunks", questions)
     measure(store, "weeks, cold", "copy-readahead tiny-chunks", questions, cold=True)
 
 

@@ -127,11 +127,6 @@ func (c *maskedChunk) LacksIDs(
 	return c.stored.LacksIDs(ctx, search, want)
 }
 
-// Prefetch implements logql.LazyChunk.
-func (c *maskedChunk) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Predicate) {
-	c.stored.Prefetch(chunks, predicates)
-}
-
 // maskedIndex describes the stored blocks of a chunk, and reads them without their hidden entries.
 type maskedIndex struct {
 	stored logql.BlockIndex

@@ -114,8 +114,4 @@ type LazyChunk interface {
 	AsBlock(pins *mapped.Pins) *skipindex.AsBlock
 	// CachedBlockIndex returns what BlockIndex would. It spares the caller a goroutine for an answer from memory.
 	CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) BlockIndex
-	// Prefetch loads what Sizes of some chunks will read, and CanSkip of them with the predicates, into the CPU's
-	// cache. There may be very many chunks, whose skip indexes lie all over the memory: loading one after the other
-	// takes most of the time of a query that reads hardly anything else.
-	Prefetch(chunks []LazyChunk, predicates []skipindex.Predicate)
 }

@@ -47,9 +47,6 @@ func (Unindexed) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
 // CanSkip implements LazyChunk.
 func (Unindexed) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bool) { return 0, false }
 
-// Prefetch implements LazyChunk.
-func (Unindexed) Prefetch([]LazyChunk, []skipindex.Predicate) {}
-
 // NotResident has the methods of a BlockIndex that may have to wait for each block. Like Unindexed it is only for
 // sources.
 type NotResident struct{}

@@ -18,7 +18,6 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
-	"logstore/pkg/model"
 )
 
 var _ logql.LazyChunk = (*chunkRef)(nil)
@@ -61,17 +60,6 @@ func (p *chunkRef) CanSkip(predicates []skipindex.Predicate, first, last int64) 
 // LacksIDs implements logql.LazyChunk.
 func (p *chunkRef) LacksIDs(ctx context.Context, search skipindex.IDSearch, want skipindex.Parts) (blocks int, ok bool) {
 	return p.store.skipIndexes.Sift(ctx, p.name.ChunkRef, search, want, p.queryBatch)
-}
-
-// Prefetch implements logql.LazyChunk.
-func (p *chunkRef) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Predicate) {
-	p.store.skipIndexes.Prefetch(predicates, func(yield func(*model.ChunkRef) bool) {
-		for _, other := range chunks {
-			if other, ok := other.(*chunkRef); ok && !yield(&other.name.ChunkRef) {
-				return
-			}
-		}
-	})
 }
 
 // AsBlock implements logql.LazyChunk.

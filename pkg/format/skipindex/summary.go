@@ -114,37 +114,3 @@ func (s *storedPartitions) zone(z int, from, size uint32) []byte {
 	at := s.at + before*s.strip + from
 	return s.b[at : at+size]
 }
-
-// Nearest returns the byte of a record that CanSkip reads first, nil if it may need none. A query over many records
-// prefetches these bytes together, which overlaps the cache misses.
-func (d *Summary) Nearest(record []byte, predicates []Predicate) *byte {
-	switch {
-	case d.parts&flagNone != 0 || len(predicates) == 0:
-		return nil
-	case d.parts&flagSingle == 0:
-		return &record[0]
-	}
-	f, zones := d.single(), d.zones(record)
-	f.stored = &zones
-	for i := range predicates[0] {
-		n := &predicates[0][i]
-		for _, t := range n.terms {
-			if b := f.firstByte(t.key); b != nil {
-				return b
-			}
-		}
-		if len(n.fragments) > 0 {
-			return f.firstByte(n.fragments[0].own.key)
-		}
-	}
-	return nil
-}
-
-// firstByte returns the byte with the first bit of a key, nil if its zone was not read.
-func (f *filter) firstByte(key uint64) *byte {
-	zone := f.zone(zoneOf(key))
-	if zone == nil {
-		return nil
-	}
-	return &zone[key*probeFactor>>32*uint64(len(zone))>>32]
-}

@@ -51,7 +51,6 @@ func TestDigests(t *testing.T) {
 						excluded++
 					}
 				}
-				d.Nearest(data, predicates)
 			}
 		}
 	}

@@ -17,12 +17,11 @@ func (s *scan) count(ctx context.Context, w *worker, streams []*stream) ([]*stre
 	}
 	defer w.slot.Release()
 	left := streams[:0]
-	for i, st := range streams {
+	for _, st := range streams {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		if counts {
-			s.q.prefetch(streams, i, s.plan.pipe)
 			s.countStream(w, st)
 		} else if s.planner.MaySummarize(st.labels) {
 			s.summarizeStream(w, st)

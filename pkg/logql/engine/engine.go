@@ -60,8 +60,6 @@ type query struct {
 	// openers is how many chunks may always be open, and fetches how many may be on their way while the run waits.
 	openers int
 	fetches int
-	// prefetching is scratch memory of prefetch.
-	prefetching []logql.LazyChunk
 	// warnings are those of the result.
 	warnings []string
 }

@@ -78,11 +78,10 @@ func (q *query) exclude(
 	ctx context.Context, streams []*stream, pipe *pipeline.Pipeline, planner *blockplan.Planner,
 ) ([]*stream, error) {
 	left := streams[:0]
-	for i, st := range streams {
+	for _, st := range streams {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		q.prefetch(streams, i, pipe)
 		if pipe.Refuses(st.labels) {
 			continue
 		}
@@ -101,23 +100,6 @@ func (q *query) excludeChunks(planner *blockplan.Planner, st *stream, chunks []b
 		q.acct.skipped.Add(int64(ruledOut))
 	}
 	return left
-}
-
-// prefetchStreams is how many streams' chunks are prefetched at once.
-const prefetchStreams = 128
-
-// prefetch must be called for each stream in turn, before the planner counts or excludes its chunks.
-func (q *query) prefetch(streams []*stream, i int, pipe *pipeline.Pipeline) {
-	if i%prefetchStreams != 0 || len(streams) < prefetchStreams || prefetchSwitch.Off() {
-		return
-	}
-	q.prefetching = q.prefetching[:0]
-	for _, st := range streams[i:min(i+prefetchStreams, len(streams))] {
-		for k := range st.chunks {
-			q.prefetching = append(q.prefetching, st.chunks[k].LazyChunk)
-		}
-	}
-	q.prefetching[0].Prefetch(q.prefetching, pipe.Predicates(streams[i].labels))
 }
 
 // dropRepeats orders the chunks and leaves one of each key.

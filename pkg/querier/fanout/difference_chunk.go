@@ -148,9 +148,6 @@ func (*differenceChunk) LacksIDs(context.Context, skipindex.IDSearch, skipindex.
 // AsBlock implements logql.LazyChunk.
 func (*differenceChunk) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
 
-// Prefetch implements logql.LazyChunk.
-func (*differenceChunk) Prefetch([]logql.LazyChunk, []skipindex.Predicate) {}
-
 // Open implements logql.LazyChunk.
 func (c *differenceChunk) Open(context.Context) (*chunk.Chunk, error) {
 	return &chunk.Chunk{Blocks: slices.Clone(c.difference.blocks), Sequence: c.difference.sequence}, nil

@@ -105,9 +105,6 @@ func (*peerChunk) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
 // CachedBlockIndex implements logql.LazyChunk.
 func (*peerChunk) CachedBlockIndex(*mapped.Pins, skipindex.Parts) logql.BlockIndex { return nil }
 
-// Prefetch implements logql.LazyChunk.
-func (*peerChunk) Prefetch([]logql.LazyChunk, []skipindex.Predicate) {}
-
 // Open implements logql.LazyChunk.
 func (p *peerChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 	c, err := p.fetch(ctx, func(index logql.ReplicaIndex) []int { return p.wantedBlocks(ctx, index) })

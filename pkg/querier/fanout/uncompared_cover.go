@@ -117,11 +117,6 @@ func (c *uncomparedCover) AsBlock(pins *mapped.Pins) *skipindex.AsBlock {
 	return c.stored.AsBlock(pins)
 }
 
-// Prefetch implements logql.LazyChunk.
-func (c *uncomparedCover) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Predicate) {
-	c.stored.Prefetch(chunks, predicates)
-}
-
 // coverIndex is the block index of an uncomparedCover.
 type coverIndex struct {
 	stored logql.BlockIndex

@@ -30,16 +30,6 @@ func (p *hashTables) table(hash uint64) *hashTable { return &p.tables[hash>>(64-
 // find returns the slot of a hash, nil if there is none. It is valid until the next change.
 func (p *hashTables) find(hash uint64) *slot { return p.table(hash).find(hash) }
 
-// home returns the first slot of the probe sequence of a hash, which may have another hash. It returns nil if the table
-// is empty.
-func (p *hashTables) home(hash uint64) *slot {
-	t := p.table(hash)
-	if t.used == 0 {
-		return nil
-	}
-	return &t.slots[t.home(hash)]
-}
-
 // set adds a slot, or replaces the one with the same hash.
 func (p *hashTables) set(s slot) { p.table(s.hash).set(s) }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -158,11 +157,6 @@ func (s *Store) failed(err error) {
 
 // suspended reports whether requests are suspended after the bucket was unavailable.
 func (s *Store) suspended() bool { return monotime.Of(s.now()) < s.suspendedUntil.Load() }
-
-// Prefetch loads the memory that Totals and CanSkip will read for some chunks and predicates into the CPU caches.
-func (s *Store) Prefetch(predicates []skipindex.Predicate, refs iter.Seq[*model.ChunkRef]) {
-	s.cache.prefetch(predicates, refs)
-}
 
 // maxUndescribed bounds the queue of chunks whose skip indexes are built in the background. Others are queued again by
 // the next query that reads them.

@@ -175,7 +175,6 @@ func checkSearch(t *testing.T, c logql.LazyChunk, e model.Entry) {
 	require.NoError(t, err)
 	predicates := pipe.Predicates(labels.EmptyLabels())
 
-	c.Prefetch([]logql.LazyChunk{c}, predicates)
 	_, skipped := c.CanSkip(predicates, e.Timestamp, e.Timestamp)
 	require.False(t, skipped)
 	if search := skipindex.SeekIDs(predicates); search != nil {
