@@ -33,7 +33,7 @@ type earlierChunk struct{ *memoryChunk }
 
 func (p earlierChunk) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) { return p, nil }
 
-func (c earlierChunk) Replica() logql.ReplicaChunk { return c }
+func (p earlierChunk) Replica() logql.ReplicaChunk { return p }
 
 func (earlierChunk) Digest() logql.Digest { return logql.Digest{} }
 
