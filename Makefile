@@ -148,7 +148,7 @@ month: build ## round trips of three members, and costs of 100 GB of lines, for 
 soak: build ## the long forms of the tests, with new seeds and new fuzz inputs
 	LOGSTORE_SOAK=1 $(TEST) -timeout 4h ./cmd/... ./internal/... ./pkg/...
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -tags invariants,shortcuts -run AgainstPlain ./pkg/logql/engine ./pkg/querier
-	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -run 'TestModel$$' ./integration/model
+	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -tags shortcuts -run 'TestModel$$' ./integration/model
 	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 ./scripts/integration.sh serial -timeout 4h
 	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 ./scripts/integration.sh parallel -timeout 4h
 	LOGSTORE_BIN="$(BIN)/logstore" LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
