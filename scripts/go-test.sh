@@ -19,6 +19,8 @@ flags=(-vet=off '-ldflags=-s -w' -timeout=45m -p $(($(getconf _NPROCESSORS_ONLN)
 reuses() { [[ -n ${TEST_REUSE:-} && -z ${CI:-} ]]; }
 reuses || flags+=(-count=1)
 
+tags=$(sed -n 's/.*-tags[ =]\([^ ]*\).*/\1/p' <<<"$*")
+
 if [[ -n ${TEST_EARLIER:-} ]]; then
 	chosen=. packages=()
 	while (($# > 0)); do
@@ -31,7 +33,7 @@ if [[ -n ${TEST_EARLIER:-} ]]; then
 	done
 	left=$("${GO:-go}" list -f '{{.ImportPath}} {{.Dir}}' "${packages[@]}" |
 		"${GO:-go}" -C "$scripts/.." run ./integration/harness/testsleft -earlier "$TEST_EARLIER" -run "$chosen" \
-			-passed "$(mktemp "$TEST_RESULTS/tests.earlier.XXXXXX")")
+			-tags "$tags" -passed "$(mktemp "$TEST_RESULTS/tests.earlier.XXXXXX")")
 	[[ -n $left ]] || { echo "make test has run these tests." && exit; }
 	# go test takes one pattern for all packages, so a test runs again if another package has left one of its name.
 	names=$(cut -d ' ' -f 2 <<<"$left" | sort -u | paste -s -d '|' -)
@@ -63,11 +65,11 @@ fi
 export TMPDIR
 
 if [[ -n ${TEST_RESULTS:-} ]]; then
-	# Command testsleft reads the form from the name of the file.
+	# Command testsleft reads the form and the tags from the name of the file.
 	form=whole
 	[[ " ${GOFLAGS:-} ${flags[*]} $*" != *" -short"* ]] || form=short
 	"$scripts/../bin/gotestsum" --format=standard-quiet --hide-summary=skipped \
-		--jsonfile="$(mktemp "$TEST_RESULTS/tests.$form.XXXXXX")" -- "${flags[@]}" "$@"
+		--jsonfile="$(mktemp "$TEST_RESULTS/tests.$form$tags.XXXXXX")" -- "${flags[@]}" "$@"
 else
 	"${GO:-go}" test "${flags[@]}" "$@"
 fi

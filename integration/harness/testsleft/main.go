@@ -37,10 +37,11 @@ func main() {
 	passedFile := flag.String("passed", os.DevNull, "the file that gets the results of the tests that are done")
 	chosen := regexp.MustCompile("")
 	flag.TextVar(chosen, "run", regexp.MustCompile(""), "consider only the top-level tests that match")
+	tags := flag.String("tags", "", "the build tags of the tests")
 	flag.Parse()
 
 	var passed bytes.Buffer
-	err := divide(os.Stdout, &passed, os.Stdin, *earlier, chosen)
+	err := divide(os.Stdout, &passed, os.Stdin, *earlier, *tags, chosen)
 	if err == nil {
 		err = os.WriteFile(*passedFile, passed.Bytes(), 0o600)
 	}
@@ -51,8 +52,8 @@ func main() {
 }
 
 // divide writes each chosen test of the packages either to left, by its name, or to passed, by its results.
-func divide(left, passed io.Writer, packages io.Reader, earlier string, chosen *regexp.Regexp) error {
-	runs, err := readRuns(earlier)
+func divide(left, passed io.Writer, packages io.Reader, earlier, tags string, chosen *regexp.Regexp) error {
+	runs, err := readRuns(earlier, tags)
 	if err != nil {
 		return err
 	}
@@ -95,21 +96,23 @@ func wholePass(runs []run, id testID, hasShortForm bool) []event {
 	return nil
 }
 
-func readRuns(dir string) ([]run, error) {
+// readRuns returns the runs that had the same build tags, because other tags test other code.
+func readRuns(dir, tags string) ([]run, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
 	var runs []run
 	for _, file := range files {
-		if !strings.HasPrefix(file.Name(), "tests.") {
+		short := strings.HasPrefix(file.Name(), "tests.short"+tags+".")
+		if !short && !strings.HasPrefix(file.Name(), "tests.whole"+tags+".") {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(dir, file.Name()))
 		if err != nil {
 			return nil, err
 		}
-		r := run{short: strings.HasPrefix(file.Name(), "tests.short."), outcomes: map[testID][]event{}}
+		r := run{short: short, outcomes: map[testID][]event{}}
 		for line := range bytes.Lines(text) {
 			var e event
 			if err := json.Unmarshal(line, &e); err != nil {

@@ -37,6 +37,7 @@ func TestOnlyWholePassesAreLeftOut(t *testing.T) {
 		"whole form":      {shortened, whole, pass, true},
 		"only one form":   {plain + "; func other() { testing.Short() }", short, pass, true},
 		"short form":      {shortened, short, pass, false},
+		"other tags":      {plain, "tests.wholeinvariants.1", pass, false},
 		"not run":         {plain, whole, outcome("pass", "TestAB"), false},
 		"not finished":    {plain, whole, outcome("pass", "TestA/b"), false},
 		"failed":          {plain, whole, outcome("fail", "TestA"), false},
@@ -55,7 +56,7 @@ func TestOnlyWholePassesAreLeftOut(t *testing.T) {
 			writeFile(t, dir, c.file, c.events)
 			var left, passed strings.Builder
 			chosen := regexp.MustCompile("A|Example|Main")
-			require.NoError(t, divide(&left, &passed, strings.NewReader("p "+dir), dir, chosen))
+			require.NoError(t, divide(&left, &passed, strings.NewReader("p "+dir), dir, "", chosen))
 			if c.done {
 				require.Equal(t, "p Example\np FuzzA\n", left.String())
 				require.Equal(t, c.events, passed.String())
