@@ -19,10 +19,15 @@ import (
 
 // TestFieldsAgainstPlain compares queries of the fields of unflushed lines with the reference evaluator. The names of
 // the fields collide with those of labels and metadata, and escapes hide some values.
-func TestFieldsAgainstPlain(t *testing.T) {
+func TestFieldsAgainstPlain(t *testing.T) { compareScenes(t, fieldgen.NewScene) }
+
+// TestPanelsAgainstPlain does the same for filters behind line_format, and for metrics without a grouping.
+func TestPanelsAgainstPlain(t *testing.T) { compareScenes(t, fieldgen.NewPanelScene) }
+
+func compareScenes(t *testing.T, newScene func(seed uint64) *fieldgen.Scene) {
 	var columnar int64
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 40) {
-		scene, count := fieldgen.NewScene(seed), 240
+		scene, count := newScene(seed), 240
 		entries := difftest.SceneEntries(scene, count, plainBegin+1)
 		n := randomNode(t, refeval.NewRandom(seed), entries)
 		for range 30 {

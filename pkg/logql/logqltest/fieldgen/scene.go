@@ -32,6 +32,8 @@ type Scene struct {
 	// their length does; the reference evaluator does not know what a parser finds in them.
 	Searches  bool
 	Truncates bool
+	// panels is set by NewPanelScene.
+	panels bool
 }
 
 // NewScene returns a Scene that generates the same for the same seed.

@@ -95,6 +95,9 @@ func (s *Scene) stages() string {
 
 // Query returns a log query or a metric query.
 func (s *Scene) Query() string {
+	if s.panels {
+		return s.panel()
+	}
 	q := s.stages()
 	if s.IntN(6) == 0 {
 		return q + " | " + s.filter()
