@@ -231,7 +231,7 @@ func compileStage(st syntax.Stage, h parserHints) (stage, error) {
 	case *syntax.LabelFormat:
 		return newLabelFormat(st, h)
 	case *syntax.Decolorize:
-		return func(*Stream) boundStage { return decolorize }, nil
+		return decolorize, nil
 	case *syntax.Drop:
 		return drop(st.Items), nil
 	case *syntax.Keep:
