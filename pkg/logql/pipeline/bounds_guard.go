@@ -2,7 +2,6 @@ package pipeline
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -60,8 +59,8 @@ func boundsGuardOf(f syntax.LabelFilter, parsers []syntax.Stage) boundsGuard {
 }
 
 func comparisonGuard(f *syntax.NumberFilter, parsers []syntax.Stage) boundsGuard {
-	if strings.HasPrefix(f.Name, "__") || rootOf(f.Name) != f.Name || isLevelLabel(f.Name) {
-		return nil // The label has other sources.
+	if hasOtherSources(f.Name) {
+		return nil
 	}
 	var fields []*storedField
 	for _, st := range parsers {

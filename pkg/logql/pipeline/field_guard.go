@@ -23,7 +23,8 @@ import (
 //     UTF-8. So a verbatim line has each run of the value's verbatim bytes (package skipindex).
 //
 // A guard states this for one filter. It rules out blocks by their Bloom filters, and lines before they are parsed.
-// Comparisons of numbers have no such guard, because a number has many spellings. bounds_guard.go has theirs.
+// Comparisons of numbers have no such guard, because a number has many spellings. bounds_guard.go has theirs, and
+// format_guard.go has the guards behind stages that write the line.
 
 // guard holds for an entry if one of its alternatives does.
 type guard []alternative
@@ -133,7 +134,7 @@ func (a alternative) metadata() skipindex.Probe {
 
 // labelGuard is a compiled guard.
 type labelGuard struct {
-	// names are the labels. The guard says nothing about a stream that has one of them.
+	// names are the labels. The guard says nothing about an entry if its stream or metadata maySupply one of them.
 	names      []string
 	predicates []skipindex.Predicate
 	// levels are the alternatives that a detected level may satisfy.
@@ -142,6 +143,31 @@ type labelGuard struct {
 	texts *linematch.Scan
 	// test rules out lines in memory. It may be nil.
 	test *skipindex.TextTest
+	// pieces, which only origin.guard sets, find all texts that the guard relies on.
+	pieces         []*linematch.Scan
+	unescapedAgain bool
+}
+
+// maySupply reports whether the value of one of the guard's labels may let an entry pass, whatever its line is.
+func (g *labelGuard) maySupply(value string) bool {
+	if value == "" || g.pieces == nil {
+		return value != ""
+	}
+	hidesText := g.unescapedAgain && !skipindex.IsVerbatim(raw(value))
+	return hidesText || slices.ContainsFunc(g.pieces, func(s *linematch.Scan) bool { return s.In(raw(value)) })
+}
+
+// appliesTo reports whether the guard says something about the entries of a stream.
+func (g *labelGuard) appliesTo(stream labels.Labels) bool {
+	return !slices.ContainsFunc(g.names, func(name string) bool { return g.maySupply(stream.Get(name)) })
+}
+
+// setTest sets the test for lines in memory.
+func (g *labelGuard) setTest(holds func(text []byte) bool) {
+	g.test = &skipindex.TextTest{Holds: holds, OfValue: true}
+	if len(g.predicates) > 0 {
+		g.predicates[0].SetTextTest(g.test)
+	}
 }
 
 // runsPerValue is the number of a value's runs that are looked up in Bloom filters.
@@ -184,10 +210,7 @@ func (g guard) compile(parsed, delimited bool) (out labelGuard, ok bool) {
 	if out.texts == nil || len(out.levels) > 0 { // A level may be detected, and then is in no text.
 		return out, true
 	}
-	out.test = &skipindex.TextTest{Holds: g.withSlashes(out.texts), OfValue: true}
-	if len(out.predicates) > 0 {
-		out.predicates[0].SetTextTest(out.test)
-	}
+	out.setTest(g.withSlashes(out.texts))
 	return out, true
 }
 
@@ -210,43 +233,17 @@ func (g guard) withSlashes(runs *linematch.Scan) func(text []byte) bool {
 
 var escapedSlashes = linematch.NewScan([]linematch.Literal{{Text: `\/`}, {Text: `\u002`}})
 
-// maxGuards bounds the guards of a pipeline.
-const maxGuards = 16
-
-// labelGuards returns the guards of the label filters before the first stage that writes the line, or that makes labels
-// of other labels. Stages that only drop labels change nothing: a filter that requires a value finds none then.
-func labelGuards(stages []syntax.Stage) (out []labelGuard) {
-	parsed, delimited := false, true
-	for _, st := range stages {
-		switch st := st.(type) {
-		case *syntax.LineFilter, *syntax.Search, *syntax.Drop, *syntax.Keep:
-		case *syntax.JSONParser, *syntax.LogfmtParser:
-			parsed = true
-		case *syntax.PatternParser, *syntax.RegexpParser:
-			parsed, delimited = true, false
-		case *syntax.LabelFilterStage:
-			for _, g := range guardsOf(st.Filter) {
-				if len(out) == maxGuards {
-					return out
-				}
-				if compiled, ok := g.compile(parsed, delimited); ok {
-					out = append(out, compiled)
-				}
-			}
-		default:
-			return out
-		}
-	}
-	return out
-}
-
 // stage returns the stage that drops the lines for which the guard does not hold. It runs before all others.
 func (g *labelGuard) stage(s *Stream) boundStage {
 	slots := make([]*slot, len(g.names))
 	for i, name := range g.names {
 		slots[i] = s.pin(name)
 	}
+	maySupply := func(sl *slot) bool {
+		value, _ := s.own(sl)
+		return g.maySupply(value)
+	}
 	return func(line []byte) ([]byte, bool) {
-		return line, slices.ContainsFunc(slots, s.has) || g.texts.In(line) || !skipindex.IsVerbatim(line)
+		return line, slices.ContainsFunc(slots, maySupply) || g.texts.In(line) || !skipindex.IsVerbatim(line)
 	}
 }

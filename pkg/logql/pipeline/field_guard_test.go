@@ -57,8 +57,9 @@ func TestFieldFiltersSkipBlocks(t *testing.T) {
 		`| json | user=~"(?i)quetzals.+"`:                    false,
 		`| json | user!="quetzal"`:                           false,
 		`| json | label_format user=msg | user="quetzal"`:    false,
-		`| line_format "{{.a}}" | json | user="quetzal"`:     false,
-		`| unpack | user="quetzal"`:                          false,
+		`| line_format "{{.a}}" | json | user="quetzal"`:     true,
+		`| line_format "{{.level}}" | json | user="quetzal"`: false,
+		`| unpack | user="quetzal"`:                          true,
 	} {
 		meta := []model.Pair{{Name: "level", Value: "info"}}
 		_, _, block := guardVerdicts(t, stages, `{"msg":"many_requests"}`, labels.FromStrings("app", "a"), meta)

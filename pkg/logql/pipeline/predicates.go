@@ -38,7 +38,7 @@ func (p *Pipeline) TextTest(stream labels.Labels) *skipindex.TextTest {
 		}
 	}
 	for i := range p.guards {
-		if g := &p.guards[i]; g.test != nil && !slices.ContainsFunc(g.names, stream.Has) {
+		if g := &p.guards[i]; g.test != nil && g.appliesTo(stream) {
 			return g.test
 		}
 	}
@@ -49,7 +49,7 @@ func (p *Pipeline) TextTest(stream labels.Labels) *skipindex.TextTest {
 func (p *Pipeline) Predicates(stream labels.Labels) []skipindex.Predicate {
 	out := p.Within(stream).texts
 	for i := range p.guards {
-		if g := &p.guards[i]; !slices.ContainsFunc(g.names, stream.Has) {
+		if g := &p.guards[i]; g.appliesTo(stream) {
 			out = append(slices.Clip(out), p.orDetected(g, stream)...)
 		}
 	}
