@@ -42,6 +42,14 @@ var dashboard = []string{
 	"sum by (trace) (count_over_time({source=`logfmt`} | __search__=~`? -level:info order` | logfmt | n > 250 [10m]))",
 }
 
+// plainPanels have filters behind line_format, or no grouping.
+var plainPanels = []string{
+	"{source=`json`} | json | line_format `{{.app}} {{.msg}}` |= `refused` | drop __error__, __error_details__",
+	"sum(count_over_time({source=`logfmt`} | logfmt | line_format `{{.shop}}:{{.status}}` != `1:2` [10m]))",
+	"count_over_time({source=`logfmt`} | logfmt | status >= 500 | keep shop [10m])",
+	"max_over_time({source=`logfmt`} | logfmt n | unwrap n [10m])",
+}
+
 // boundsDashboard has queries that the bounds of stored columns answer, or whose blocks these columns rule out.
 var boundsDashboard = []string{
 	"max_over_time({source=`logfmt`} | logfmt | unwrap n [10m]) by (app)",
@@ -118,6 +126,7 @@ func (d *drawer) storedColumns() {
 	d.deleteFromShop()
 	d.askInPages(tenants[0], shopPages...)
 	d.resentAfterUpgrade()
+	d.askEach(member, tenants[0], plainPanels)
 }
 
 // columnsOnDemand asks the dashboard of a store that builds all columns on demand, and shards its queries.

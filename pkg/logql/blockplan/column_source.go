@@ -135,6 +135,9 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 	if !c.Admits(d) {
 		return nil, Undecided
 	}
+	if !c.Covers(stream, d) {
+		return nil, Shape
+	}
 	for i := range c.Columns {
 		if !c.Needs(i, stream) {
 			continue
@@ -154,6 +157,9 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 		if c.Unused(i, found, d) {
 			columnsUnused.Taken(1)
 			continue
+		}
+		if c.Formats {
+			return nil, Shape
 		}
 		if !sealed {
 			return nil, Undescribed
@@ -212,6 +218,9 @@ func (c *ColumnSource) AllStored() bool { return c.allStored }
 func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (taken bool) {
 	block := s.Block
 	if c == nil || !block.Compressed() || s.Reason == Masked {
+		return false
+	}
+	if c.Formats || s.Reason == Shape {
 		return false
 	}
 	if c.scansTiny && block.IsCopy() && block.Size <= maxInPlace {

@@ -65,7 +65,10 @@ func (q *query) runColumnCheck(ctx context.Context, expr syntax.SampleExpr, req 
 	out := ColumnCheck{}
 	refused := map[uint64]bool{} // Several aggregations may share a part.
 	for agg, plan := range e.plans {
-		if q.columns == nil || e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || plan.pipe.Columnar() == nil {
+		if q.columns == nil || e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) {
+			continue
+		}
+		if columnar := plan.pipe.Columnar(); columnar == nil || columnar.Formats {
 			continue
 		}
 		field, ok, err := e.checkPart(ctx, plan)

@@ -172,6 +172,13 @@ func TestDashboardsReadColumns(t *testing.T) {
 		`topk(10, sum by (path) (count_over_time(` + nginx + ` [1m])))`,
 		"sum by (status) (count_over_time({app=`nginx`} | regexp ` (?P<status>[0-9]{3}) ` [1m]))",
 		`{app="json"} | json | ms > 5000`,
+		`count_over_time({app="json"} | json status | status = 500 [1m])`,
+		`rate({app="logfmt"} | logfmt | duration > 3ms | keep status [1m])`,
+		`avg_over_time({app="json"} | json ms | unwrap ms [1m])`,
+		`avg(avg_over_time({app="json"} | json ms, status | unwrap ms [1m]))`,
+		`sum without (path) (count_over_time(` + nginx + ` [1m]))`,
+		"count_over_time({app=`nginx`} | regexp ` (?P<status>[0-9]{3}) ` [1m])",
+		`sum by (status) (count_over_time({app="json"} | json | line_format "{{.ms}} {{.msg}}" | __error__="" [1m]))`,
 	} {
 		expr, err := syntax.Parse(text)
 		require.NoError(t, err)

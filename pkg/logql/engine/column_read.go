@@ -371,6 +371,10 @@ func (w *worker) addRun(b *binding, s *blockplan.Step, i, end, j int) error {
 		if w.hashes != nil {
 			w.unchecked = append(w.unchecked, r.hashOf(i, o.id))
 		}
+		if w.plan.nesting != nil {
+			w.grown += o.series.accumulator.(*nestedAccumulator).addTo(o.id, j, ts, value)
+			continue
+		}
 		w.grown += o.series.accumulator.add(j, ts, value)
 	}
 	return nil

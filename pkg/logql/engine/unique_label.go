@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
@@ -175,6 +176,9 @@ func (s *scan) guessUniqueLabels(ctx context.Context, streams []*stream) ([]stri
 		return nil, err
 	}
 	steps := plan.Steps[:min(len(plan.Steps), maxGuessBlocks, len(plan.Steps)*chunks/guessShare)]
+	for i := range steps {
+		steps[i].FallBack(blockplan.Shape)
+	}
 	if steps, err = s.planner.Read(ctx, st.labels, steps); err != nil {
 		return nil, err
 	}

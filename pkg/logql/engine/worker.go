@@ -413,7 +413,7 @@ func (w *worker) addEntry(b *binding, batch *chunk.Batch, e pipeline.Selected, j
 
 // sample runs one entry through the pipeline and finds its series.
 func (w *worker) sample(b *binding, pipe *pipeline.Stream, ts int64, line []byte) (v float64, series *rangeSeries, ok bool, err error) {
-	if w.hashes != nil {
+	if w.hashes != nil || w.plan.nesting != nil {
 		v, key, id, ok, err := pipe.SampleID(ts, line, w.meta)
 		if !ok || err != nil {
 			return 0, nil, ok, err

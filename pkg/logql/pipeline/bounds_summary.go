@@ -52,7 +52,7 @@ func (c *Columnar) Summarize(stream labels.Labels, b *skipindex.Block) (s Summar
 	k, _ := c.summarized(stream)
 	spec := &c.Columns[k]
 	bounds, _ := spec.stored.bounds(b)
-	if bounds.Readings == 0 || b.MayHaveMetadata(c.from.WantsMetadata, nil) {
+	if bounds.Readings == 0 || b.MayHaveMetadata(c.from.WantsMetadata, nil) || !c.Covers(stream, b) {
 		return s, false
 	}
 	for _, t := range spec.tests {

@@ -22,8 +22,12 @@ import (
 //	metadataShape   (label filter | drop | keep)*  unwrap?
 //	lineShape       line filter*  (label filter | parser)*  label stage*  unwrap?
 //
-// A pipeline with a parser must group by a list of labels, and its templates must name the labels that they read. So
-// the labels that matter are a known list, the required labels.
+// A pipeline with a parser must group by a list of labels or have a keep, and its templates must name the labels that
+// they read. So the labels that matter are a known list, the required labels. Or else each parser must name its fields.
+// Then all labels and all metadata count as required.
+//
+// A line_format that cannot fail, and prints only texts and labels, counts as a label stage of lineShape. So do the
+// line filters behind it (column_stages.go).
 //
 // In both shapes the label stages and the unwrap are the same compiled code as for lines. Their result is a function of
 // the labels that they read and of the error of the entry. It remains to show that these are the same:
@@ -78,23 +82,34 @@ func (p *Pipeline) columnShape() shape {
 	if len(skipStages(p.written, selectsLabels)) == 0 {
 		return metadataShape
 	}
-	rest := skipStages(p.written, isLineFilter)
+	rest, templates := p.columnStages()
+	rest = skipStages(rest, isLineFilter)
 	for i, st := range rest {
 		if parses(st) && !p.hasFieldColumns(st, rest[i+1:]) {
 			return noShape
 		}
 	}
 	rest = skipStages(rest, func(st syntax.Stage) bool { return isLabelFilter(st) || parses(st) })
-	if len(skipStages(rest, isLabelStage)) > 0 {
-		return noShape
+	if rest = skipStages(rest, isLabelStage); len(rest) == 0 {
+		return lineShape
 	}
-	return lineShape
+	if templates != nil && !p.bytes && formatsLabels(rest) {
+		return lineShape
+	}
+	return noShape
 }
 
 // hasFieldColumns reports whether columns can replace a parser. behind are the stages after the parser.
 func (p *Pipeline) hasFieldColumns(parser syntax.Stage, behind []syntax.Stage) bool {
-	if !p.grouped || p.hints.required.all {
+	if p.hints.required.all {
 		return false
+	}
+	if !p.hints.bounded {
+		names := namedFields(parser)
+		likeError := slices.ContainsFunc(names, func(name string) bool { return isErrorLabel(rootOf(name)) })
+		if len(names) == 0 || len(names) > maxNamedFields || likeError || namedLabelsSwitch.Off() {
+			return false
+		}
 	}
 	if slices.ContainsFunc(extractions(parser), MakesList) {
 		return false // A column has the text of a list label, but not its elements.
@@ -164,11 +179,12 @@ func rootOf(name string) string {
 //
 // A name with the suffix could be filled by another field or by renamed metadata. If the name with the suffix is
 // required, the values could reach that label. The two remaining sources of the label are checked later: a stream that
-// has the label does not need the column (Needs), and a block whose metadata has the name is not folded (Folds).
+// has the label does not need the column (Needs) or reads its lines (Covers), and a block whose metadata has the name
+// is not folded (Folds).
 func (c *Columnar) foldable(i int) bool {
 	spec := &c.Columns[i]
 	if spec.kind != fieldColumn || rootOf(spec.field) != spec.field ||
-		c.from.hints.required.has(spec.field+extractedSuffix) {
+		c.hints.required.has(spec.field+extractedSuffix) {
 		return false
 	}
 	if isLevelLabel(spec.field) {
@@ -201,7 +217,7 @@ func (c *Columnar) Needs(i int, stream labels.Labels) bool {
 	if a := spec.answer; a != nil {
 		return a.extracted || slices.Contains(c.from.narrow(stream).questions, a.question)
 	}
-	return spec.kind != fieldColumn || !stream.Has(spec.field) || c.from.hints.required.has(spec.field+extractedSuffix)
+	return spec.kind != fieldColumn || !stream.Has(spec.field) || c.needsSuffixed(spec.field)
 }
 
 // MetadataOnly reports whether the sample of an entry depends on the labels of its stream and on its metadata alone,
@@ -214,7 +230,7 @@ func (p *Pipeline) WantsMetadata(name string) bool { return p.WantsMetadataIn(ni
 
 // WantsMetadataIn is WantsMetadata for one block, whose skip index may show that a name has no array to search.
 func (p *Pipeline) WantsMetadataIn(b *skipindex.Block, name string) bool {
-	return !p.grouped || p.hints.required.all || slices.Contains(p.hints.roots, rootOf(name)) ||
+	return !p.hints.bounded || slices.Contains(p.hints.roots, rootOf(name)) ||
 		(len(p.searchedNames) > 0 && p.searchReadsMetadata(b, name))
 }
 

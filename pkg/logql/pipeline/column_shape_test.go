@@ -17,13 +17,16 @@ func TestColumnShape(t *testing.T) {
 	}
 	f(metadataShape, ``, `| x="1" | drop y | keep x`, "| line_format `unread`")
 	f(lineShape, `|= "a"`, `| drop y |= "a"`, `| json |= "a"`, `| y="" | json | y > 1 | logfmt x | drop __error__`,
-		"| unpack | label_format x=`{{ .y | upper }}` | keep x")
+		"| unpack | label_format x=`{{ .y | upper }}` | keep x", "| json | line_format `{{.y}}` |= `a`")
 	f(noShape, `| drop y | json`, `| keep x | json`, `| label_format y=z | json`, `| json | drop x | logfmt`,
-		`| unpack | json`, `| unpack |= "a"`, `| decolorize | json`, "| json | line_format `{{.y}}` |= `a`",
+		`| unpack | json`, `| unpack |= "a"`, `| decolorize | json`, "| json | line_format `{{__line__}}` |= `a`",
+		"| json | line_format `{{.y | upper}}` |= `a`", "| json | line_format `{{.y}}` | logfmt",
 		"| json | label_format x=`{{__line__}}`", "| json | label_format x=`{{__timestamp__}}`",
 		"| json | label_format x=`{{now}}`", "| json | label_format x=`{{.}}`", `| json | __error___extracted=""`)
 	for _, text := range []string{
 		`count_over_time({app="a"} | json [1m])`,
+		`count_over_time({app="a"} | json a, b, c, d, e, f, g [1m])`,
+		"sum(bytes_over_time({app=`a`} | json | line_format `{{.y}}` [1m]))",
 		`sum without (x) (count_over_time({app="a"} | json [1m]))`,
 		`sum by (x) (bytes_over_time({app="a"} | unpack [1m]))`,
 	} {

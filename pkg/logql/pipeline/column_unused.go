@@ -37,7 +37,7 @@ func (c *Columnar) Unused(i int, found []columns.Encoded, b *skipindex.Block) bo
 // parsed labels, and matters only if that label is required.
 func (c *Columnar) hiddenByMetadata(field string, b *skipindex.Block) bool {
 	mayLoseLevel := c.from.levels != nil && !c.from.levels.Asked
-	if b.MetaBytes == 0 || mayLoseLevel || c.from.hints.required.has(field+extractedSuffix) {
+	if b.MetaBytes == 0 || mayLoseLevel || c.needsSuffixed(field) {
 		return false
 	}
 	return eachEntryHas(b, field)

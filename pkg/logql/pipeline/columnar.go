@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // Columnar is a metric pipeline that reads columns in place of lines: what the parsers find in the lines, and which lines
@@ -28,9 +29,17 @@ type Columnar struct {
 	Unwrapped int
 	// Unique is the column of the unique label of BuildIdentifiedBy, if it is folded; else -1.
 	Unique int
+	// Formats is set if a line_format reads the columns. None is built on demand then: a printed field without a stored
+	// column is mostly a message, whose column would be too large to keep.
+	Formats bool
 
 	from *Pipeline
 	over *Pipeline
+	// hints have the stages that run over columns, and templates are those of all line_format stages.
+	hints     hints
+	templates [][]templatefunc.Segment
+	// keepsFields is set if each field of the parsers may become a label of the result.
+	keepsFields bool
 	// sources extract columns: parsers, and nil for the line filters.
 	sources []syntax.Stage
 	// readsLevel and readsStatus are set if searches need that of each entry.
@@ -104,15 +113,21 @@ func (p *Pipeline) Columnar() *Columnar {
 	}
 	over := *p
 	over.leading, over.stages, over.guards = filterSet{}, nil, nil
-	c := &Columnar{Unwrapped: -1, Unique: -1, from: p, over: &over}
+	stages, templates := p.columnStages()
+	h, err := p.newHints(stages, p.hints.final, p.hints.unwrap)
+	if err != nil {
+		return nil
+	}
+	c := &Columnar{Unwrapped: -1, Unique: -1, from: p, over: &over, hints: h, templates: templates}
 	c.addFilters()
 	c.addSearches()
-	for i, st := range p.written {
+	for i, st := range stages {
 		if c.addStage(i, st) != nil {
 			return nil
 		}
 	}
-	if len(c.Columns) == 0 {
+	neverStored := slices.ContainsFunc(c.Columns, func(spec ColumnSpec) bool { return spec.Parts() == 0 })
+	if len(c.Columns) == 0 || (c.Formats && neverStored) {
 		return nil
 	}
 	for i := range c.Columns {
@@ -121,10 +136,13 @@ func (p *Pipeline) Columnar() *Columnar {
 	return c
 }
 
-// addFilters makes one column of all line filters, which are the first stages.
+// addFilters makes one column of the line filters over the stored line, which are the first stages.
 func (c *Columnar) addFilters() {
 	var text []string
 	for _, st := range c.from.written {
+		if writesLine(st) {
+			break
+		}
 		if f, ok := st.(*syntax.LineFilter); ok {
 			text = append(text, f.String())
 		}
@@ -145,17 +163,17 @@ func (c *Columnar) addFilters() {
 func (c *Columnar) addStage(i int, st syntax.Stage) error {
 	extract, extracts := st.(*syntax.Extract)
 	switch {
-	case isLineFilter(st): // addFilters or addSearches has added it
+	case isLineFilter(st) && !c.Formats: // addFilters or addSearches has added it
 	case extracts:
 		c.addExtract(extract)
 	case parses(st):
-		c.addParser(st, c.from.hints.forStage(i))
+		c.addParser(st, c.hints.forStage(i))
 	default:
 		compiled, err := compileStage(st, parserHints{}) // no parser follows a label_format, so it needs no hints
 		if err != nil {
 			return err
 		}
-		c.over.stages = append(c.over.stages, compiled)
+		c.over.stages, c.Formats = append(c.over.stages, compiled), c.Formats || writesLine(st)
 	}
 	return nil
 }
@@ -176,7 +194,11 @@ func (c *Columnar) addParser(st syntax.Stage, h parserHints) {
 		c.Columns = append(c.Columns, spec)
 	}
 	spec.kind = fieldColumn
-	for _, name := range h.want.names {
+	wanted := h.want.names
+	if h.want.all {
+		wanted, c.keepsFields = namedFields(st), true
+	}
+	for _, name := range wanted {
 		for _, field := range []string{name, strings.TrimSuffix(name, extractedSuffix)} {
 			if slices.Contains(p.fields, field) || isErrorLabel(field) || field == "" || len(named) > 0 && !extracts(named, field) {
 				continue

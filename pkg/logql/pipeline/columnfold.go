@@ -95,13 +95,20 @@ func convertColumn(b *columns.Builder) {
 func (c *Columnar) fold(i int) {
 	spec, p := &c.Columns[i], c.from
 	name := spec.field
-	grouped := slices.Contains(p.groupBy, name) && name != p.unique
-	if !c.foldable(i) || grouped {
+	inResult := slices.Contains(p.groupBy, name) && name != p.unique
+	if !p.grouped {
+		inResult = !slices.Contains(p.exclude, name)
+	}
+	if !c.foldable(i) {
 		return
 	}
 	var tests []trial
 	parsed := false
-	for _, st := range p.written {
+	for k, st := range c.hints.stages {
+		if !p.grouped && c.discards(k, name) {
+			inResult = false
+			break
+		}
 		if parses(st) {
 			parsed = parsed || st == c.sources[spec.source]
 			continue
@@ -118,6 +125,9 @@ func (c *Columnar) fold(i int) {
 			return
 		}
 	}
+	if inResult {
+		return
+	}
 	for _, f := range p.hints.behind {
 		more, ok := testsOf(f, name)
 		if !ok {
@@ -133,6 +143,19 @@ func (c *Columnar) fold(i int) {
 		return
 	}
 	c.readsNumbers(i)
+}
+
+// discards reports whether stage k removes a label whatever its value is, and nothing reads the label afterwards.
+func (c *Columnar) discards(k int, name string) bool {
+	removed := false
+	switch st := c.hints.stages[k].(type) {
+	case *syntax.Keep:
+		removed = !slices.Contains(labelsReadByStage(st), name)
+	case *syntax.Drop:
+		removed = slices.Contains(st.Items, syntax.LabelItem{Name: name})
+	}
+	return removed && !slices.Contains(labelsReadBy(&syntax.LogQuery{Stages: c.hints.stages[k+1:]}), name) &&
+		!slices.Contains(labelsReadBy(&syntax.RangeAggregation{Unwrap: c.hints.unwrap}), name)
 }
 
 // testsOf returns the tests of a label in a filter, as far as all of them must hold; ok is false if the filter reads

@@ -69,6 +69,7 @@ type try func(cpu *cpupool.Slot, val string) (keep, certain bool)
 // hints are those of a whole query.
 type hints struct {
 	stages []syntax.Stage
+	unwrap *syntax.Unwrap
 	// behind are the filters after an unwrap.
 	behind  []syntax.LabelFilter
 	final   needs
@@ -76,9 +77,11 @@ type hints struct {
 	bytes   bool
 	// allErrors is set if no parser may stop early.
 	allErrors bool
-	// required are the labels that a grouped query needs: those of its result and those that stages read.
+	// required are the labels that a metric query names: in its grouping or else in a keep, and where stages read them.
 	required needs
-	// roots are these labels without the suffixes of parsed labels.
+	// bounded is set if no other label of a stream or of metadata can matter.
+	bounded bool
+	// roots are the required labels without the suffixes of parsed labels.
 	roots []string
 }
 
@@ -86,22 +89,29 @@ type hints struct {
 func (p *Pipeline) newHints(stages []syntax.Stage, final needs, unwrap *syntax.Unwrap) (hints, error) {
 	h := hints{stages: stages, final: final, grouped: p.grouped, bytes: p.bytes || !p.sample, allErrors: p.allErrors}
 	if unwrap != nil {
-		h.behind = unwrap.Filters
+		h.unwrap, h.behind = unwrap, unwrap.Filters
 	}
-	if !h.grouped {
+	if !p.sample {
 		return h, nil
 	}
-	names, all := slices.Clone(final.names), false
+	names, all, keeps := slices.Clone(final.names), false, false
 	for _, st := range stages {
 		n, err := stageNeeds(st)
-		if err != nil {
+		if err != nil && h.grouped { // Otherwise compiling the stage reports the error.
 			return h, err
 		}
 		all = all || n.all
 		names = append(names, n.names...)
+		if _, ok := st.(*syntax.Keep); ok && !h.grouped && !namedLabelsSwitch.Off() {
+			names, keeps = append(names, labelsReadByStage(st)...), true
+		}
 	}
+	if keeps {
+		h.roots = []string{errorLabel, errorDetailsLabel} // A keep leaves labels and metadata with these names.
+	}
+	names = append(names, labelsReadBy(&syntax.RangeAggregation{Unwrap: unwrap})...)
 	slices.Sort(names)
-	h.required = needs{all: all, names: slices.Compact(names)}
+	h.required, h.bounded = needs{all: all, names: slices.Compact(names)}, (h.grouped || keeps) && !all
 	for _, name := range h.required.names {
 		h.roots = append(h.roots, rootOf(name))
 	}

@@ -39,7 +39,10 @@ func BuildIdentified(agg *syntax.RangeAggregation, by []string) (*Pipeline, erro
 	if err != nil {
 		return nil, err
 	}
-	p.identified, p.shape = true, noShape
+	p.identified = true
+	if !slices.ContainsFunc(p.written, parses) {
+		p.shape = noShape // The series then differ in their metadata, of which nearly each line has its own.
+	}
 	p.outerBy = slices.Compact(slices.Sorted(slices.Values(by)))
 	return p, nil
 }

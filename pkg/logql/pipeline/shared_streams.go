@@ -13,7 +13,7 @@ import (
 // SharedStreams lets streams share a bound pipeline if they differ only in labels that cannot matter to it. Binding
 // costs more than the few entries of a slow stream, and a parser is faster once it knows the keys of the lines.
 //
-// The samples of a grouped pipeline depend only on its required labels. A label of the stream can be one of these, or
+// With a grouping or a keep, samples depend only on the required labels. A label of the stream can be one of these, or
 // push a field or metadata to the name with the suffix. So only labels with the root of a required label matter, as
 // only such metadata does (column_shape.go). The zero value is ready for use. It is not safe for concurrent use.
 type SharedStreams struct {
@@ -55,7 +55,7 @@ func (c *SharedStreams) For(p *Pipeline, stream labels.Labels, bind func(labels.
 // knowsItsLabels reports whether the required labels are all that the pipeline reads. Searches and extractions read
 // others, such as those that name the service.
 func (p *Pipeline) knowsItsLabels() bool {
-	return p.grouped && !p.hints.required.all && !slices.ContainsFunc(p.written, func(st syntax.Stage) bool {
+	return p.hints.bounded && !slices.ContainsFunc(p.written, func(st syntax.Stage) bool {
 		switch st.(type) {
 		case *syntax.Search, *syntax.Extract:
 			return true

@@ -38,3 +38,21 @@ func (b *Budget) take(n int) error {
 	}
 	return nil
 }
+
+// Fits reports whether simple templates, one after the other, are sure to stay within the budget of a line. longest is
+// the most bytes that the line or a label has before them.
+func Fits(templates [][]Segment, longest int64) bool {
+	made := int64(0)
+	for _, segments := range templates {
+		line := max(longest, made)
+		for _, seg := range segments {
+			if seg.Text == "" {
+				made += line
+			}
+			if made += int64(len(seg.Text)); made > maxOutput {
+				return false
+			}
+		}
+	}
+	return true
+}

@@ -87,7 +87,7 @@ func (s *Scene) Streams(n int) []labels.Labels {
 func (s *Scene) Entry(timestamp int64) model.Entry {
 	e := model.Entry{Timestamp: timestamp, Line: s.line()}
 	if s.Truncates && s.IntN(8) == 0 {
-		e.Line = e.Line[:s.IntN(len(e.Line)+1)]
+		e.Line = strings.ToValidUTF8(e.Line[:s.IntN(len(e.Line)+1)], "")
 	}
 	if s.IntN(4) >= s.metadata {
 		return e

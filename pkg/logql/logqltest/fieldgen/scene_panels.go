@@ -56,7 +56,7 @@ func (s *Scene) panel() string {
 	for range formats {
 		stages = append(stages, s.formatStages())
 	}
-	if formats > 0 && s.IntN(2) == 0 {
+	if formats > 0 && s.IntN(3) == 0 {
 		return strings.Join(stages, " ")
 	}
 	if s.IntN(2) == 0 {
@@ -76,4 +76,19 @@ func (s *Scene) panel() string {
 	}
 	grouping := s.Of("", "by ("+s.name()+")", "without ("+s.name()+")")
 	return s.Of("sum", "sum", "max", "avg", "count") + " " + grouping + " (" + inner + ")"
+}
+
+// FewerSeries returns a metric query that may have fewer series than its scan finds. Its windows may leave gaps.
+func (s *Scene) FewerSeries() string {
+	q := rangegen.Open(s.Rand, rangegen.OfLines...) + s.Of(`{app="a"}`, `{app="a"} |= "x"`, s.stages())
+	if s.IntN(2) == 0 {
+		q = rangegen.Open(s.Rand, rangegen.Unwrapped...) + s.stages() + " | unwrap " + fmt.Sprintf(s.conversion, "x")
+	}
+	q += ` | __error__="" ` + s.Of("[1s])", "[1m])", "[3h])")
+	for range s.IntN(3) {
+		q = fmt.Sprintf(s.Of("sum by (y) (%s)", "max by (pod) (%s)", "avg without (x) (%s)", "count(%s)", "sort(%s)",
+			"(%s > 1)", "(2 < %s)", "(%s > bool 1)", "(%s / 0)", "(%s or vector(0))", "(vector(0) or on () %s)",
+			"(%s and vector(1))", "(%s unless on () vector(1))", "(%s + vector(1))", "topk(1, %s)"), q)
+	}
+	return q
 }
