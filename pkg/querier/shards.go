@@ -120,9 +120,15 @@ func (r *request) joinParts(
 	ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division,
 ) (joinedParts, error) {
 	lim := r.engine
-	if !lim.PartialSeries || l.At != p.Expr {
-		lim.MaxSeries = 0 // that of the result counts, not that of what it is made of
-	} // else the first series of the result are among the first ones of each part
+	// The limit of series applies to the result, so a part has it only if the result has all series of that part.
+	// Parts that turn out to share a series may have groups that the result lacks.
+	limited := l.WholeSeries == nil && engine.KeepsSeriesOf(p.Expr, l.At)
+	if lim.PartialSeries {
+		limited = l.At == p.Expr // The first series of the result are among the first ones of each part.
+	}
+	if !limited {
+		lim.MaxSeries = 0
+	}
 	p.Expr, p.Text, p.Rests = l.Expr, "", l.Combine == engine.CombineSum
 	p.Counts = l.Combine == engine.CombineAverage
 	parts := make([]engine.Matrix, cut.parts())

@@ -170,7 +170,7 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 	if e.steps.n > 0 {
 		plan.exact.reset(e.q.lim.Memory)
 		s := e.q.newScan(ctx, plan, newBuckets(e.steps, agg.Range, agg.Offset))
-		s.early, s.reportsNames = early, e.reportsNames(plan)
+		s.early, s.reportsNames, s.maxSeries = early, e.reportsNames(plan), e.seriesLimitOf(plan)
 		end := e.q.acct.countPart(agg.Query)
 		set, err := s.run(ctx)
 		end()

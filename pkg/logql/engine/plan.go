@@ -50,7 +50,9 @@ func plans(expr syntax.SampleExpr, levels pipeline.Levels) (map[*syntax.RangeAgg
 		case *syntax.VectorAggregation:
 			counted[e.Expr] = e.Op == syntax.OpCount
 			if agg, ok := e.Expr.(*syntax.RangeAggregation); ok {
-				pushed[agg] = pushdownOf(e, counted[e])
+				decided := pushdownOf(e, counted[e])
+				decided.around = e
+				pushed[agg] = decided
 			}
 		case *syntax.RangeAggregation:
 			if failed != nil {

@@ -36,6 +36,8 @@ type pushdown struct {
 	group     *syntax.Grouping
 	// outer is the operator of a nested vector aggregation.
 	outer string
+	// around is the node of the vector aggregation.
+	around syntax.SampleExpr
 }
 
 // final reports whether the scan yields the result of the vector aggregation.

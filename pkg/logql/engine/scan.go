@@ -23,6 +23,8 @@ type scan struct {
 	lengths bool
 	// early is nil unless the scan may end at a checkpoint.
 	early *earlyEnd
+	// maxSeries, unless it is 0, is the number of series beyond which the scan fails (series_limit.go).
+	maxSeries int
 	// hashes is nil unless the scan must check that a label is unique to each line (unique_label.go).
 	hashes *hashSet
 	// reportsNames makes the scan set names.

@@ -66,6 +66,7 @@ func (s *scan) readByUniqueLabel(ctx context.Context, streams []*stream) (*serie
 
 	attempt := s.q.newScan(ctx, plan, s.buckets)
 	attempt.early, attempt.hashes = s.early, &hashSet{seen: map[uint64]struct{}{}}
+	attempt.maxSeries = s.maxSeries
 	acct := &s.q.acct
 	held, read := acct.memory.Load(), acct.bytes.Load()
 	set, err := attempt.read(ctx, cloneStreams(streams))

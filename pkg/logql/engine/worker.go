@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"sort"
@@ -19,6 +20,8 @@ import (
 type worker struct {
 	*scan
 	series seriesSet
+	// maybeEmpty counts the series that were made before they had a sample.
+	maybeEmpty int
 	// changed has the names in which these series differ from their streams, if the scan reports its names.
 	changed SeriesNames
 	// slot is held while the worker computes.
@@ -119,7 +122,7 @@ func (w *worker) flush() error {
 	}
 	grown := w.grown
 	w.grown, w.passed, w.pairs = 0, 0, 0
-	return w.q.acct.hold(grown)
+	return cmp.Or(w.q.acct.hold(grown), w.checkSeries())
 }
 
 // newAccumulator returns the accumulator of a new series.
@@ -285,7 +288,9 @@ func (w *worker) fixedSeries(b *binding) *rangeSeries {
 		if w.plan.group != nil {
 			l = w.groups.group(l)
 		}
+		before := len(w.series.all)
 		b.fixed = w.seriesOf(l)
+		w.maybeEmpty += len(w.series.all) - before
 	}
 	return b.fixed
 }
