@@ -72,7 +72,7 @@ func TestFormatGuardsAgainstPlain(t *testing.T) {
 
 	guarded := 0
 	for range testshort.Rounds(8000) {
-		x := r.Of(value(), value(), `{"z":"`+spelled(r, value())+`"}`)
+		x := r.Of(value(), value(), `{"z":"`+r.Of(spelled(r, value()), `que\u0074zal`)+`"}`)
 		stream, meta := labels.FromStrings("app", "a"), []model.Pair(nil)
 		switch r.IntN(6) {
 		case 0:
@@ -88,6 +88,7 @@ func TestFormatGuardsAgainstPlain(t *testing.T) {
 			{`| unpack`, strings.Replace(object(x), `"x"`, `"_entry"`, 1)},
 		}[r.IntN(5)]
 		stages, line := form[0], form[1]
+		stages += r.Of("", "", "", ` | line_format "{{.x}}" | json`)
 		for range r.IntN(3) {
 			stages += r.Of("", "", "", r.Of(" | label_format z="+template(), " | label_format y=x", " | drop x"))
 			stages += " | line_format " + template()
