@@ -31,6 +31,8 @@
 // Columns may answer a metric pipeline in place of its lines. Only column_shape.go decides this, and it gives the
 // reasons.
 //
+// A filter may show that a stored line cannot pass, before any stage runs. field_guard.go and format_guard.go say when.
+//
 // Where Loki has no structured metadata, an entry has detected_level only if the query asks for it. Only levels.go
 // decides this.
 //
