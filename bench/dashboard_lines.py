@@ -36,6 +36,10 @@ method = long_tail(["GET"] * 4 + ["POST", "PUT", "DELETE"])
 level = long_tail(["info"] * 6 + ["debug", "warn", "error"])
 user = long_tail(["root", "admin", "deploy"] + [f"user{n}" for n in range(120)])
 
+# The first lines of each console have this ID, so that a query can search for it.
+KNOWN_ID = "7be1c04a92d35f68e0a4b7c19d2f8356"
+docker_ids, coloured_ids = (itertools.repeat(KNOWN_ID, 10) for _ in range(2))
+
 
 def clock(ts, layout):
     return time.strftime(layout, time.gmtime(ts // 10**9))
@@ -96,5 +100,30 @@ def auth(ts):
     return f"{clock(ts, '%b %d %H:%M:%S')} bastion {program}[{rng.randrange(1000, 99999)}]: {message}"
 
 
+def console(ts, known_ids):
+    """Returns the time, the level, the logger and the message of a line that a Java service prints."""
+    message = f"trace={next(known_ids, hexadecimal(32))} {method()} {path()} for {user()} with {agent()}"
+    return clock(ts, "%H:%M:%S"), level().upper(), f"shop.web.Controller{rng.randrange(20)}", message
+
+
+def docker(ts):
+    """A console, wrapped in JSON by Docker."""
+    line = " ".join(console(ts, docker_ids)) + "\n"
+    return json.dumps({"log": line, "stream": "stdout", "time": clock(ts, "%Y-%m-%dT%H:%M:%SZ")})
+
+
+def coloured(ts):
+    """A console with the colours of a terminal."""
+    return "\x1b[2m{}\x1b[0;39m \x1b[32m{}\x1b[0;39m \x1b[36m{}\x1b[0;39m {}".format(*console(ts, coloured_ids))
+
+
 # The name of each service, the function that writes its lines, and its number of instances.
 SERVICES = [("nginx", access, 4), ("files", files, 2), ("shop", service, 12), ("auth", auth, 6)]
+CONSOLES = [("docker", docker, 4), ("coloured", coloured, 4)]
+
+
+def pushes(end, seconds):
+    """Returns the first second and the services of each push. The consoles write in the hour before the last, so that
+    they do not weigh on the queries about all services."""
+    hours = (end - 3600, SERVICES), (end - 7200, CONSOLES)
+    return [(first, services) for start, services in hours for first in range(start, start + 3600, seconds)]

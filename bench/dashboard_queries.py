@@ -2,17 +2,24 @@
 nginx, SSH, Nextcloud and Loki itself, after common alerts, and after the requests of Logs Drilldown."""
 import dataclasses
 
+from dashboard_lines import KNOWN_ID
+
+TOO_MANY_SERIES = "maximum number of series"
+
 
 @dataclasses.dataclass
 class Shape:
     name: str
-    # kind is "graph" for a range query with a step of a minute, "total" for an instant query, or "lines".
+    # kind is "graph" for a range query with a step, "total" for an instant query, or "lines".
     kind: str
     logql: str
     logsql: str
     # compare is "all", "values" if ties decide about the labels, or "" if LogsQL has only a similar query.
     compare: str = "all"
     seconds: int = 3600
+    step: int = 60
+    # expected is "rows", "nothing", or "refusal" for a query with too many series.
+    expected: str = "rows"
 
 
 def graph(name, logql, rows, by="", value="count()", then="", **options):
@@ -29,8 +36,8 @@ def top(name, by, logql, rows, value="count()"):
     return total(name, f"topk(10, {logql})", rows, by, value, "| sort by (v desc) limit 10", compare="values")
 
 
-def lines(name, logql, rows):
-    return Shape(name, "lines", logql, rows)
+def lines(name, logql, rows, **options):
+    return Shape(name, "lines", logql, rows, **options)
 
 
 def count(query, by="", window="1m"):
@@ -38,6 +45,7 @@ def count(query, by="", window="1m"):
 
 
 NGINX, FILES, SHOP, AUTH = (f'{{service_name="{name}"}}' for name in ("nginx", "files", "shop", "auth"))
+DOCKER, COLOURED = '{service_name="docker"}', '{service_name="coloured"}'
 ALL = '{service_name=~".+"}'
 OK = '| __error__=""'
 DROP = "| drop __error__, __error_details__"
@@ -208,6 +216,51 @@ def alerts():
     ]
 
 
+def formatted():
+    message, log = FILES + ' | json | line_format "{{.message}}"', DOCKER + ' | json | line_format "{{.log}}"'
+    three_fields = DOCKER + ' | json | line_format "{{.time}} {{.stream}} {{.log}}"'
+    return [
+        lines("an ID in Docker's log", f'{log} |= "{KNOWN_ID}"', f"{DOCKER} {KNOWN_ID}", seconds=7200),
+        lines("an absent word", f'{message} |= "deadlock"', f"{FILES} deadlock", expected="nothing"),
+        lines("an ID among three fields", f'{three_fields} |~ "{KNOWN_ID}"',
+              f"{DOCKER} (time:{KNOWN_ID} or stream:{KNOWN_ID} or {KNOWN_ID})", seconds=7200),
+        graph("a count without errors", count(f"{message} {OK}", "level"), FILES, "level"),
+    ]
+
+
+def coloured():
+    plain = f"{COLOURED} | decolorize"
+    return [
+        lines("an ID", f'{plain} |= "{KNOWN_ID}"', f"{plain} | filter {KNOWN_ID}", seconds=7200),
+        graph("a count by a pattern", count(f"{plain} | pattern `<_> <severity> <_>`", "severity"),
+              f'{plain} | extract "<_> <severity> <_>"', "severity", seconds=7200),
+    ]
+
+
+def ungrouped():
+    stream = "instance, service_name"
+    return [
+        graph("errors", f'count_over_time({FILES} | json level | level="error" [1m])',
+              f"{FILES} level:=error", f"{stream}, level", then="| copy level detected_level"),
+        graph("keep", f"count_over_time({FILES} | json | keep level [1m])", FILES, "level"),
+        graph("a mean", f"avg_over_time({NGINX} | json request_time | unwrap request_time [1m])", NGINX, stream,
+              "avg(request_time)", '| format "unknown" as detected_level'),
+    ]
+
+
+def own_pairs(load):
+    """Returns the queries that LogsQL cannot express, each with a cheaper query to compare it with."""
+    def quantile(window):
+        logql = f"quantile_over_time(0.95, {NGINX} | json | unwrap request_time [{window}]) by (service_name)"
+        return Shape(f"a quantile over {window}", "graph", logql, "", step=5)
+
+    refused = Shape("too many series", "graph", f"count_over_time({FILES} | json [1m])", "", expected="refusal")
+    # No skip index rules this text out. It differs in each load, so that it gets no column either.
+    scan = Shape("one scan", "graph", count(f'{FILES} |= "~^~{load}"'), "", expected="nothing")
+    return [(quantile("5m"), quantile("5s")), (refused, scan)]
+
+
 def shapes():
+    groups = nginx, files, shop, auth, drilldown, alerts, formatted, coloured, ungrouped
     return [dataclasses.replace(shape, name=f"{group.__name__}: {shape.name}")
-            for group in (nginx, files, shop, auth, drilldown, alerts) for shape in group()]
+            for group in groups for shape in group()]

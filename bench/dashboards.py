@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares logstore with VictoriaLogs on the queries of dashboards, before a flush and after a flush and a restart.
 
-Both stores get the same generated hour: an access log and an audit log in JSON, logfmt, and plain lines. Each figure is
+Both stores get the same generated lines: JSON, logfmt, plain text, Docker's JSON and coloured text. Each figure is
 the CPU time of the server, with the background work that the query causes. "First" is the first load of the dashboards,
 and "repeated" their third one. Results are not cached. The answers of the two stores must be equal. Linux only.
 """
@@ -13,19 +13,20 @@ import re
 import statistics
 import sys
 import time
+import urllib.error
 
 import dashboard_lines
 import dashboard_queries
-from recent import HOUR, PUSH_SECONDS, SECOND, both_stores
+from recent import HOUR, PUSH_SECONDS, SECOND, both_stores, print_row
 
 LINE_LIMIT = 1000
 
 
-def push_hour(ours, theirs, start, lines_of_service):
+def push_lines(ours, theirs, end, lines_of_service):
     rng = dashboard_lines.rng
-    for first in range(start, start + HOUR, PUSH_SECONDS):
+    for first, services in dashboard_lines.pushes(end, PUSH_SECONDS):
         streams = []
-        for name, write, instances in dashboard_lines.SERVICES:
+        for name, write, instances in services:
             count = lines_of_service * PUSH_SECONDS // HOUR
             # No line is on a whole minute, which the two stores count to different steps.
             times = sorted(rng.sample(range(first * SECOND + 1, (first + PUSH_SECONDS) * SECOND), count))
@@ -34,7 +35,7 @@ def push_hour(ours, theirs, start, lines_of_service):
                 streams.append({"stream": {"service_name": name, "instance": f"{name}-{n}"}, "values": values})
         body = json.dumps({"streams": streams}).encode()
         ours.call("/loki/api/v1/push", body)
-        theirs.call("/insert/loki/api/v1/push", body, _msg_field="message,request")
+        theirs.call("/insert/loki/api/v1/push", body, _msg_field="message,request,log")
 
 
 def settle(server):
@@ -46,8 +47,14 @@ def settle(server):
 
 
 def timed(server, path, **params):
+    """Returns the CPU time and the answer, which is None if the query has too many series."""
     before = server.cpu_ms()
-    answer = server.call(path, **params)
+    try:
+        answer = server.call(path, **params)
+    except urllib.error.HTTPError as error:
+        if dashboard_queries.TOO_MANY_SERIES not in error.read().decode():
+            raise
+        answer = None
     settle(server)
     return server.cpu_ms() - before, answer
 
@@ -56,12 +63,17 @@ def ask_ours(server, shape, end):
     """Returns the CPU time, and the answer as a list of (timestamp, labels, value)."""
     start = end - shape.seconds
     path, params = {
-        "graph": ("query_range", {"start": start + 60, "end": end, "step": 60}),
+        "graph": ("query_range", {"start": start + shape.step, "end": end, "step": shape.step}),
         "total": ("query", {"time": end}),
         "lines": ("query_range", {"start": start, "end": end, "limit": LINE_LIMIT}),
     }[shape.kind]
     cost, answer = timed(server, "/loki/api/v1/" + path, query=shape.logql, **params)
-    result = json.loads(answer)["data"]["result"]
+    result, outcome = [], "refusal"
+    if answer:
+        result = json.loads(answer)["data"]["result"]
+        outcome = "rows" if result else "nothing"
+    if outcome != shape.expected:
+        sys.exit(f"{shape.logql}: got {outcome}, expected {shape.expected}")
     if shape.kind == "lines":
         return cost, [(int(value[0]), [], 0) for stream in result for value in stream["values"]]
     return cost, [(ts, sorted(series["metric"].items()), float(value))
@@ -97,7 +109,7 @@ def agree(shape, ours, theirs):
 
     (our_keys, our_values), (their_keys, their_values) = parts(ours), parts(theirs)
     same_values = not shape.compare or all(map(math.isclose, our_values, their_values))
-    return bool(ours) and our_keys == their_keys and same_values
+    return our_keys == their_keys and same_values
 
 
 def load_dashboards(ours, theirs, shapes, end):
@@ -142,23 +154,31 @@ def print_table(shapes, columns):
     print("| ratios above 5 |", *(f"{sum(ratio > 5 for ratio in r)} |" for r in ratios))
 
 
+def print_own_pairs(ours, end):
+    print("\n| CPU ms: flushed, repeated | the query | the cheaper query | ratio |\n|---|---|---|---|")
+    for loads in zip(*map(dashboard_queries.own_pairs, range(3))):
+        costs = [[ask_ours(ours, shape, end)[0] for shape in pair] for pair in loads]
+        print_row(", against ".join(shape.name for shape in loads[-1]), *costs[-1])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("logstore")
     parser.add_argument("victorialogs")
-    parser.add_argument("lines", nargs="?", type=int, default=120_000, help="of each of the four services")
-    parser.add_argument("--only", default="", metavar="REGEXP", help="ask only the queries with such a name")
+    parser.add_argument("lines", nargs="?", type=int, default=120_000, help="of each service, at least 6,000")
+    parser.add_argument("--only", default="", metavar="REGEXP", help="compare the stores only on queries so named")
     args = parser.parse_args()
 
     shapes = [shape for shape in dashboard_queries.shapes() if re.search(args.only, shape.name)]
     end = int(time.time()) // 60 * 60
     with both_stores(args.logstore, args.victorialogs, "-querier.max-query-series=5000") as (ours, theirs):
-        push_hour(ours, theirs, end - HOUR, args.lines)
+        push_lines(ours, theirs, end, args.lines)
         theirs.call("/internal/force_flush", b"")
         time.sleep(6)  # VictoriaLogs writes its memory to the disk every five seconds.
         columns = first_and_repeated(ours, theirs, shapes, end)
         flush_and_restart(ours, theirs)
         print_table(shapes, columns + first_and_repeated(ours, theirs, shapes, end))
+        print_own_pairs(ours, end)
 
 
 if __name__ == "__main__":

@@ -77,7 +77,12 @@ class Switchable(Logstore):
                 sys.exit(f"cannot switch off {names}: {error}. Check the names, and build with -tags shortcuts.")
 
     def answer(self, question: Question, end: int) -> Response:
-        return functools.partial(self.parse, question, self.ask(question, end))
+        try:
+            return functools.partial(self.parse, question, self.ask(question, end))
+        except OSError as error:
+            if question.name != "too many series" or dashboard_queries.TOO_MANY_SERIES not in str(error):
+                raise
+            return functools.partial(str, error)
 
     def questions(self, questions: list[Question], end: int) -> Questions:
         return {question.name: functools.partial(self.answer, question, end) for question in questions}
@@ -189,18 +194,19 @@ def recent_load(run: Run, args: argparse.Namespace) -> None:
 
 
 def dashboards_load(run: Run, args: argparse.Namespace) -> None:
-    """The flushed hour of dashboards.py."""
+    """The flushed lines of dashboards.py."""
     store, end = Switchable(run, args), int(time.time()) // 60 * 60
     store.start()
-    for first in range(end - HOUR, end, 30):
-        for name, write, instances in dashboard_lines.SERVICES:
+    for first, services in dashboard_lines.pushes(end, 30):
+        for name, write, instances in services:
             times = sorted(rng.sample(range(first * SECOND, (first + 30) * SECOND), 1000 * args.scale))
             store.push(encode_streams(
                 (label_text({"service_name": name, "instance": f"{name}-{n}"}),
                  [encode_entry((ts, write(ts))) for ts in times[n::instances]]) for n in range(instances)))
     store.flush()
-    panels = [Question(s.name, s.kind.replace("total", "number"), s.seconds, s.logql, "", 60 * (s.kind == "graph"))
-              for s in dashboard_queries.shapes()]
+    shapes = dashboard_queries.shapes() + [shape for shape, _ in dashboard_queries.own_pairs(0)]
+    panels = [Question(s.name, s.kind.replace("total", "number"), s.seconds, s.logql, "", s.step * (s.kind == "graph"))
+              for s in shapes]
     measure(store, "dashboards", "unique-label tallies", store.questions(panels, end))
 
 
