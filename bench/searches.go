@@ -143,3 +143,26 @@ func searchQueries() []query {
 	}
 	return all
 }
+
+// pageQueries returns a count for each kind of word as the web page searches for it: in any case, and also in
+// structured metadata. The other stores get their filters that ignore case.
+func pageQueries() []query {
+	var all []query
+	for _, kind := range searchKinds {
+		if kind.shape != wordShape {
+			continue
+		}
+		all = append(all, query{
+			name:      kind.name + "_page",
+			group:     "page",
+			content:   true,
+			anyCorpus: true,
+			texts:     kind.name,
+			logstore:  lInstant(`sum(count_over_time({ALL} | __search__=~"? $text" [R]))`),
+			loki:      lInstant(`sum(count_over_time({ALL} |~ "(?i)$text" [R]))`),
+			vl:        vInstant(`i("$text") | stats count() c`),
+			vlFields:  vInstant(`*:i("$text") | stats count() c`),
+		})
+	}
+	return all
+}
