@@ -9,6 +9,8 @@
 // Code whose cost depends on the query reports that cost to Slot.Work. Work ends the goroutine's turn after a few
 // milliseconds, and returns false once the query has ended. A Regexp reports its cost also in the middle of a text.
 //
+// A query queues once for each turn, however many blocks and goroutines share that turn (turns.go).
+//
 // A query that has computed for a while is long. Only a few long queries get slots, and the others pause until one of
 // these ends or waits for something else. Short and urgent queries never pause (long_queries.go).
 //

@@ -63,7 +63,7 @@ func (p *Pool) Size() int {
 func (p *Pool) nextLocked() int {
 	next, paused := -1, p.pausedLocked()
 	for i, s := range p.waiting {
-		goesFirst := next < 0 || !p.inOrder && s.query.used < p.waiting[next].query.used
+		goesFirst := next < 0 || !p.inOrder && s.query.whole.total < p.waiting[next].query.whole.total
 		if goesFirst && !s.query.inBackground() && !slices.Contains(paused, s.query) {
 			next = i
 		}
@@ -82,12 +82,8 @@ func (p *Pool) grantLocked() {
 		if next < 0 {
 			break
 		}
-		s := p.waiting[next]
-		p.waiting, p.inOrder = slices.Delete(p.waiting, next, next+1), !p.inOrder
-		p.holders = append(p.holders, s)
-		s.held, s.epoch, s.heldSince = true, p.epoch.Load(), time.Now()
-		close(s.granted)
-		restart = true
+		p.holdLocked(next, turnState{})
+		p.inOrder, restart = !p.inOrder, true
 	}
 	p.held.Store(int64(len(p.holders)))
 	p.queued.Store(int64(len(p.waiting)))
@@ -103,6 +99,17 @@ func (p *Pool) grantLocked() {
 	}
 }
 
+// holdLocked gives a slot to waiter i, for the rest of a turn. The zero state begins a new turn.
+func (p *Pool) holdLocked(i int, t turnState) {
+	s := p.waiting[i]
+	p.waiting, p.holders = slices.Delete(p.waiting, i, i+1), append(p.holders, s)
+	s.held, s.epoch, s.heldSince, s.turn = true, p.epoch.Load(), time.Now(), t
+	if t.began.IsZero() {
+		s.turn.began = s.heldSince
+	}
+	close(s.granted)
+}
+
 // takeBack frees all slots. Their holders go on, and wait for a new slot when their turn ends.
 func (p *Pool) takeBack() {
 	p.mu.Lock()
@@ -115,6 +122,9 @@ func (p *Pool) takeBack() {
 // query is the account of one query in a pool.
 type query struct {
 	pool *Pool
+	ctx  context.Context
+	// whole is the query of which this one is a part, or else the query itself.
+	whole *query
 	// owner may be nil.
 	owner *Owner
 	// number is larger for a younger query.
@@ -124,17 +134,32 @@ type query struct {
 	// memory of pausedLocked.
 	used time.Duration
 	rank int
+	// total is used, with that of all parts. It is set only for a whole query.
+	total time.Duration
+	// lastTurn is how long the query has computed in its latest turn.
+	lastTurn time.Duration
+	// kept stands among the holders for a slot that is kept for the query, until keeping fires (turns.go).
+	kept    *Slot
+	keeping *time.Timer
 }
 
 type queryKey struct{}
 
 // Enter returns a context with the account of a new query, for NewSlot.
+//
+// If the context has an account already, the new query is a part of that one, as a page is of an export. It queues with
+// the time of all parts. But only its own time makes it pause: a part has a timeout, and the whole may take hours.
 func (p *Pool) Enter(ctx context.Context) context.Context {
 	if p == nil {
 		return ctx
 	}
 	owner, _ := ctx.Value(ownerKey{}).(*Owner)
-	return context.WithValue(ctx, queryKey{}, &query{pool: p, owner: owner, number: p.entered.Add(1)})
+	q := &query{pool: p, ctx: ctx, owner: owner, number: p.entered.Add(1)}
+	q.whole = q
+	if outer, ok := ctx.Value(queryKey{}).(*query); ok && outer.pool == p {
+		q.whole = outer.whole
+	}
+	return context.WithValue(ctx, queryKey{}, q)
 }
 
 // acquire waits until the slot is held, or until its context ends.
@@ -146,8 +171,9 @@ func (p *Pool) acquire(s *Slot) error {
 	}
 	s.granted = make(chan struct{})
 	p.mu.Lock()
-	p.freeLocked(s)
+	p.offerLocked(s)
 	p.waiting = append(p.waiting, s)
+	p.resumeLocked(s.query)
 	p.grantLocked()
 	p.mu.Unlock()
 	select {
@@ -168,7 +194,8 @@ func (p *Pool) acquire(s *Slot) error {
 func (p *Pool) release(s *Slot) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.freeLocked(s)
+	p.offerLocked(s)
+	p.resumeLocked(s.query)
 	p.grantLocked()
 }
 
@@ -181,6 +208,9 @@ func (p *Pool) freeLocked(s *Slot) {
 	p.holders = slices.DeleteFunc(p.holders, func(holder *Slot) bool { return holder == s })
 	took := time.Since(s.heldSince)
 	s.query.used += took
+	s.query.whole.total += took
+	s.turn.computed += took
+	s.query.lastTurn = s.turn.computed
 	if owner := s.query.owner; owner != nil {
 		owner.used.Add(int64(took))
 	}

@@ -24,6 +24,7 @@ type Slot struct {
 	held      bool
 	epoch     int64
 	heldSince time.Time
+	turn      turnState
 	// granted is closed when the goroutine, which waits for a slot, has got one.
 	granted chan struct{}
 	// began is the time of the first check of the current turn, or zero.
@@ -77,8 +78,8 @@ func (s *Slot) Err() error {
 	return s.err
 }
 
-// Acquire begins a turn: it waits until the slot is held, or until the context ends. A slot that is held already goes
-// to a waiting goroutine first.
+// Acquire waits until the slot is held, or until the context ends. A slot that is held already goes to a waiting
+// goroutine first, unless the turn of its query goes on (turns.go).
 func (s *Slot) Acquire() error {
 	if s == nil {
 		return nil
