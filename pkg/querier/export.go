@@ -98,6 +98,7 @@ func (q *Querier) Export(
 	}, start)
 	defer done()
 	inner, span := trace.Start(inner, "export")
+	inner = q.deps.Pool.Enter(inner) // Otherwise each page would pass other queries as a new, short one.
 	e := &export{
 		q:       q,
 		ids:     ids,
