@@ -138,20 +138,21 @@ func writeResult(w http.ResponseWriter, res engine.Result, flags []string, categ
 	return ignoreGone(e.err)
 }
 
+// value stops once a write has failed, because the client has gone.
 func (e *encoder) value(v engine.Value, categorize bool) {
 	switch v := v.(type) {
 	case engine.Streams:
 		e.streams(v, categorize)
 	case engine.Matrix:
 		e.raw("[")
-		for i := range v {
+		for i := 0; i < len(v) && e.err == nil; i++ {
 			e.comma(i)
 			e.series(&v[i])
 		}
 		e.raw("]")
 	case engine.Vector:
 		e.raw("[")
-		for i := range v {
+		for i := 0; i < len(v) && e.err == nil; i++ {
 			e.comma(i)
 			e.raw(`{"metric":`)
 			e.labels(v[i].Labels)
@@ -208,12 +209,12 @@ func appendFloat(b []byte, v float64) []byte {
 
 func (e *encoder) streams(streams engine.Streams, categorize bool) {
 	e.raw("[")
-	for i := range streams {
+	for i := 0; i < len(streams) && e.err == nil; i++ {
 		e.comma(i)
 		e.raw(`{"stream":`)
 		e.labels(streams[i].Labels)
 		e.raw(`,"values":[`)
-		for j := range streams[i].Entries {
+		for j := 0; j < len(streams[i].Entries) && e.err == nil; j++ {
 			e.comma(j)
 			e.entry(streams[i].Labels, &streams[i].Entries[j], categorize)
 			e.flushIfFull()

@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"io"
 	"net/http/httptest"
 	"runtime"
 	"strings"
@@ -140,4 +141,14 @@ func TestStatistics(t *testing.T) {
 	require.InDelta(t, 9, stats.Querier.Store["totalChunksRef"], 0)
 	require.InDelta(t, 9, stats.Querier.Store["totalChunksDownloaded"], 0)
 	require.InDelta(t, 1e6, stats.Querier.Store["chunksDownloadTime"], 0)
+}
+
+func TestEncodingEndsOnceTheClientHasGone(t *testing.T) {
+	series := engine.Matrix{{Points: make([]engine.Point, 1)}}
+	streams := engine.Streams{{Entries: make([]engine.LogEntry, 1)}}
+	for _, value := range []engine.Value{series, engine.Vector(series), streams} {
+		e := encoder{err: io.ErrClosedPipe}
+		e.value(value, false)
+		require.Equal(t, "[]", string(e.buf))
+	}
 }

@@ -29,7 +29,7 @@ func (a *API) legacyQuery(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", jsonType)
 	e := &encoder{w: w}
 	e.raw(`{"streams":[`)
-	for i := range streams {
+	for i := 0; i < len(streams) && e.err == nil; i++ {
 		e.comma(i)
 		e.legacyStream(&streams[i])
 	}
