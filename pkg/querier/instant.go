@@ -153,7 +153,8 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 			found = append(found, e.series)
 		}
 	}
-	return w.subexpr.Join(w.fold(found)), warned, nil
+	joined, err := w.join(ctx, w.subexpr, w.fold(found))
+	return joined, warned, err
 }
 
 // sharesFor returns the shares of a run of the subexpression over a part of the window.

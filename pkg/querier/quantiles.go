@@ -46,6 +46,6 @@ func (r *request) execQuantile(
 		return nil, nil, err
 	}
 	joinedQuantiles.Taken(1)
-	joined, err := engine.JoinSamples(ctx, part, r.engine, parts)
+	joined, err := engine.JoinSamples(r.q.deps.Pool.Enter(ctx), part, r.engine, parts)
 	return joined, slices.Concat(warnings...), err
 }

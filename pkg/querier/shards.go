@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
@@ -148,14 +149,26 @@ func (r *request) joinParts(
 	if err != nil {
 		return joinedParts{}, err
 	}
+	series, err := r.join(ctx, l, parts)
+	if err != nil {
+		return joinedParts{}, err
+	}
 	allNames := engine.JoinNames(names)
 	return joinedParts{
-		series:    l.Join(parts),
+		series:    series,
 		warnings:  slices.Concat(warnings...),
 		disjoint:  len(parts) == 1 || !allNames.MayHaveMixed() || !slices.Contains(own, false),
 		names:     allNames,
 		bytesRead: bytesRead.Load(),
 	}, nil
+}
+
+// join combines the results of the parts of a subexpression, taking turns with other queries.
+func (r *request) join(ctx context.Context, l *engine.Subexpr, parts []engine.Matrix) (engine.Matrix, error) {
+	cpu := cpupool.NewSlot(r.q.deps.Pool.Enter(ctx))
+	defer cpu.Release()
+	joined := l.Join(cpu, parts)
+	return joined, cpu.Err()
 }
 
 // seriesOf returns the series of a metric result.

@@ -41,7 +41,7 @@ func TestPartsOfSums(t *testing.T) {
 			kept := decodeExtents(appendExtents(nil, []extent{{last: 4e6, series: seriesOf(a.result.Value)}}))
 			parts[i] = cutMatrix(kept[0].series, 0, 4e6)
 		}
-		got := l.Join(parts)
+		got := l.Join(nil, parts)
 		l.Finish(got)
 		require.Len(t, got[0].Points, len(want))
 		require.Nil(t, got[0].Rests)

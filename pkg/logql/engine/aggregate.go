@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -25,17 +26,17 @@ func (e *evaluation) vectorAggregation(ctx context.Context, agg *syntax.VectorAg
 	switch agg.Op {
 	case syntax.OpSort, syntax.OpSortDesc:
 		if e.ordered(agg) {
-			m.sortByValue(agg.Op == syntax.OpSortDesc)
+			m.sortByValue(e.q.cpu, agg.Op == syntax.OpSortDesc)
 		}
 		return m, nil
 	case syntax.OpTopK, syntax.OpBottomK, syntax.OpApproxTopK:
-		best, err := topK(m, agg, &e.q.acct)
+		best, err := topK(e.q.cpu, m, agg, &e.q.acct)
 		if err == nil && !e.ordered(agg) {
-			best.sortByLabels()
+			best.sortByLabels(e.q.cpu)
 		}
 		return best, err
 	}
-	return aggregate(m, agg, &e.q.acct, e.req.Rests)
+	return aggregate(e.q.cpu, m, agg, &e.q.acct, e.req.Rests)
 }
 
 // grouper makes the labels of a column's group.
@@ -70,39 +71,39 @@ func (g *grouper) group(l labels.Labels) labels.Labels {
 }
 
 // aggregate combines the columns of each group. withRests also computes the rests of sums.
-func aggregate(m *matrix, agg *syntax.VectorAggregation, acct *memTracker, withRests bool) (*matrix, error) {
+func aggregate(cpu *cpupool.Slot, m *matrix, agg *syntax.VectorAggregation, acct *memTracker, withRests bool) (*matrix, error) {
 	switch agg.Op {
 	case syntax.OpSum:
 		if withRests {
-			return accumulate(m, agg, acct, &totals, &rests)
+			return accumulate(cpu, m, agg, acct, &totals, &rests)
 		}
-		return accumulate(m, agg, acct, &totals, nil)
+		return accumulate(cpu, m, agg, acct, &totals, nil)
 	case syntax.OpCount:
-		return accumulate(m, agg, acct, &counts, nil)
+		return accumulate(cpu, m, agg, acct, &counts, nil)
 	case syntax.OpMin:
-		return accumulate(m, agg, acct, &minima, nil)
+		return accumulate(cpu, m, agg, acct, &minima, nil)
 	case syntax.OpMax:
-		return accumulate(m, agg, acct, &maxima, nil)
+		return accumulate(cpu, m, agg, acct, &maxima, nil)
 	case syntax.OpAvg:
-		return accumulate(m, agg, acct, &means, nil)
+		return accumulate(cpu, m, agg, acct, &means, nil)
 	case syntax.OpStddev:
-		return accumulate(m, agg, acct, &deviations, nil)
+		return accumulate(cpu, m, agg, acct, &deviations, nil)
 	case syntax.OpStdvar:
-		return accumulate(m, agg, acct, &variances, nil)
+		return accumulate(cpu, m, agg, acct, &variances, nil)
 	}
 	return nil, fmt.Errorf("cannot aggregate by %s", agg.Op)
 }
 
 // accumulate adds the values of each group and step to a cell, and computes the result from the cell; and its rest, if
 // rest is not nil.
-func accumulate[C any](m *matrix, agg *syntax.VectorAggregation, acct *memTracker, kind, rest *cellKind[C]) (*matrix, error) {
+func accumulate[C any](cpu *cpupool.Slot, m *matrix, agg *syntax.VectorAggregation, acct *memTracker, kind, rest *cellKind[C]) (*matrix, error) {
 	out := newMatrix(m.steps)
 	groups := columnSet{m: out, acct: acct}
 	g := newGrouper(agg.Grouping)
 	cells := map[*matrixColumn][]C{}
 	held := int64(0)
 	defer func() { _ = acct.hold(-held) }() // releasing never fails
-	for _, c := range m.columns {
+	for _, c := range m.all(cpu) {
 		to, err := groups.get(g.group(c.labels))
 		if err != nil {
 			return nil, err
@@ -125,7 +126,8 @@ func accumulate[C any](m *matrix, agg *syntax.VectorAggregation, acct *memTracke
 			list[k], to.has[k] = kind.first(0, v), true
 		})
 	}
-	for c, list := range cells {
+	for _, c := range out.all(cpu) {
+		list := cells[c]
 		c.each(func(k int, _ float64) { c.values[k] = kind.value(list[k]) })
 		if rest != nil {
 			c.rests = make([]float64, m.steps)
@@ -146,15 +148,18 @@ func (c *matrixColumn) each(fn func(k int, v float64)) {
 
 // topK keeps the k largest or smallest values of each group at each step. It is approx_topk too: what may be
 // approximate may be exact.
-func topK(m *matrix, agg *syntax.VectorAggregation, acct *memTracker) (*matrix, error) {
+func topK(cpu *cpupool.Slot, m *matrix, agg *syntax.VectorAggregation, acct *memTracker) (*matrix, error) {
 	h := &rankHeap{largest: agg.Op != syntax.OpBottomK, columns: m.columns}
 	limit := int(*agg.Param)
 	kept := map[int]*matrixColumn{}
 	out := newMatrix(m.steps)
-	for _, group := range groupColumns(m, agg.Grouping) {
+	for _, group := range groupColumns(cpu, m, agg.Grouping) {
 		for k := range m.steps {
 			h.items = h.items[:0]
 			for _, i := range group {
+				if !cpu.Work(valueCost) {
+					return nil, cpu.Err()
+				}
 				if m.columns[i].has[k] {
 					h.offer(ranked{m.columns[i].values[k], i}, limit)
 				}
@@ -179,7 +184,7 @@ func topK(m *matrix, agg *syntax.VectorAggregation, acct *memTracker) (*matrix, 
 }
 
 // groupColumns returns the columns of each group, as indexes.
-func groupColumns(m *matrix, by *syntax.Grouping) [][]int {
+func groupColumns(cpu *cpupool.Slot, m *matrix, by *syntax.Grouping) [][]int {
 	if by == nil {
 		all := make([]int, len(m.columns))
 		for i := range all {
@@ -191,7 +196,7 @@ func groupColumns(m *matrix, by *syntax.Grouping) [][]int {
 	var groups [][]int
 	var numbers LabelNumbers
 	g := newGrouper(by)
-	for i, c := range m.columns {
+	for i, c := range m.all(cpu) {
 		n, known := numbers.Of(g.group(c.labels))
 		if !known {
 			groups = append(groups, nil)

@@ -3,16 +3,19 @@ package engine
 import (
 	"math"
 	"math/bits"
+
+	"logstore/internal/cpupool"
 )
 
-// accumulator holds what one series has in each bucket. It is not safe for concurrent use.
+// accumulator holds what one series has in each bucket. It is not safe for concurrent use. merge and evaluate
+// report their work to cpu, and may leave it incomplete once the query has ended.
 type accumulator interface {
 	// add adds a sample to bucket j. It returns the bytes of memory that this took.
 	add(j int, ts int64, v float64) int64
 	// merge adds the contents of another accumulator of the same kind, which must not be used any more.
-	merge(other accumulator) int64
+	merge(cpu *cpupool.Slot, other accumulator) int64
 	// evaluate writes the value of each window and whether there is one.
-	evaluate(b *buckets, out []float64, has []bool)
+	evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool)
 }
 
 // pageBuckets is the number of buckets in a page. Pages exist only where there are samples.
@@ -95,7 +98,7 @@ func (s *windowAccumulator[C]) addCell(j int, other C) int64 {
 	return grown
 }
 
-func (s *windowAccumulator[C]) merge(other accumulator) int64 {
+func (s *windowAccumulator[C]) merge(cpu *cpupool.Slot, other accumulator) int64 {
 	o := other.(*windowAccumulator[C])
 	grown := int64(0)
 	for i := range o.pages {
@@ -103,6 +106,9 @@ func (s *windowAccumulator[C]) merge(other accumulator) int64 {
 		if s.pages[i].cells == nil {
 			s.pages[i] = *p
 			continue
+		}
+		if !cpu.Work(s.width * valueCost) {
+			break
 		}
 		for set := p.has; set != 0; set &= set - 1 {
 			k := bits.TrailingZeros64(set)
@@ -152,13 +158,19 @@ func (s *windowAccumulator[C]) run(from, to int) (sum maybe[C]) {
 	return sum
 }
 
-func (s *windowAccumulator[C]) evaluate(b *buckets, out []float64, has []bool) {
+func (s *windowAccumulator[C]) evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) {
 	first, end := s.filled()
 	window := func(k int) maybe[C] { return s.run(max(first, b.from[k]), min(end, b.to[k])) }
 	if b.shared && end-first > 1 {
+		if !cpu.Work(b.len()) {
+			return
+		}
 		window = s.slide(b)
 	}
 	from, to := b.stepsOver(first, end)
+	if !cpu.Work((end - first + to - from) * valueCost) {
+		return
+	}
 	for k := from; k < to; k++ {
 		if w := window(k); w.has {
 			out[k], has[k] = s.kind.value(w.cell), true

@@ -43,7 +43,7 @@ func quantileOfAll(q float64, v []float64) float64 {
 	for i := range v {
 		samples[i].v = v[i]
 	}
-	got, _ := quantileOf(q)(samples, 0, 0, nil)
+	got, _ := quantileOf(q)(nil, samples, 0, 0, nil)
 	return got
 }
 
@@ -87,10 +87,10 @@ func TestStores(t *testing.T) {
 					parts[r.IntN(3)].add(j, samples[i].ts, samples[i].v)
 				}
 			}
-			parts[0].merge(parts[1])
-			parts[0].merge(parts[2])
+			parts[0].merge(nil, parts[1])
+			parts[0].merge(nil, parts[2])
 			out, has := make([]float64, s.n), make([]bool, s.n)
-			parts[0].evaluate(b, out, has)
+			parts[0].evaluate(nil, b, out, has)
 			for k := range s.n {
 				var window []float64
 				for _, x := range samples {
@@ -115,7 +115,7 @@ func TestExtremesPassOverNaN(t *testing.T) {
 			s.add(0, 1, v)
 		}
 		out, has := make([]float64, 1), make([]bool, 1)
-		s.evaluate(b, out, has)
+		s.evaluate(nil, b, out, has)
 		require.Equal(t, want, out[0], name)
 	}
 }
@@ -147,7 +147,7 @@ func TestCounterRate(t *testing.T) {
 	}
 	f := func(want float64, window []timed) {
 		t.Helper()
-		got, ok := counterRate(window, 0, 120*second, nil)
+		got, ok := counterRate(nil, window, 0, 120*second, nil)
 		require.True(t, ok)
 		require.InDelta(t, want, got, 1e-9)
 	}
@@ -164,7 +164,7 @@ func TestCounterRate(t *testing.T) {
 	f((20.0+5)*120/90/120, []timed{{15 * second, 100}, {45 * second, 120}, {75 * second, 0}, {105 * second, 5}})
 	f(0, []timed{{30 * second, 7}, {90 * second, 7}})
 	for _, window := range [][]timed{steady(60), {{second, 1}, {second, 2}}} {
-		_, ok := counterRate(window, 0, 120*second, nil)
+		_, ok := counterRate(nil, window, 0, 120*second, nil)
 		require.False(t, ok, "nothing is known of the time between")
 	}
 }

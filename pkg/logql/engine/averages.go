@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -17,12 +18,12 @@ func IsAverage(expr syntax.Expr) bool {
 }
 
 // splitMeans replaces the averages of a column by their sums, and gives it the counts.
-func (c *matrixColumn) splitMeans(a *windowAccumulator[mean], b *buckets) {
+func (c *matrixColumn) splitMeans(cpu *cpupool.Slot, a *windowAccumulator[mean], b *buckets) {
 	c.rests, c.counts = make([]float64, len(c.values)), make([]float64, len(c.values))
 	evaluate := func(out []float64, value func(mean) float64) {
 		kind := means
 		kind.value = value
-		(&windowAccumulator[mean]{kind: &kind, pages: a.pages, width: a.width}).evaluate(b, out, c.has)
+		(&windowAccumulator[mean]{kind: &kind, pages: a.pages, width: a.width}).evaluate(cpu, b, out, c.has)
 	}
 	evaluate(c.values, func(m mean) float64 { return totals.value(m.sum) })
 	evaluate(c.rests, func(m mean) float64 { return rests.value(m.sum) })
@@ -30,8 +31,8 @@ func (c *matrixColumn) splitMeans(a *windowAccumulator[mean], b *buckets) {
 }
 
 // appendCounts appends a series with the counts of each column.
-func appendCounts(series []Series, m *matrix, s steps) []Series {
-	for _, c := range m.columns {
+func appendCounts(cpu *cpupool.Slot, series []Series, m *matrix, s steps) []Series {
+	for _, c := range m.all(cpu) {
 		counts := matrixColumn{values: c.counts, has: c.has}
 		series = append(series, Series{Labels: c.labels, Points: counts.points(s)})
 	}
@@ -39,14 +40,17 @@ func appendCounts(series []Series, m *matrix, s steps) []Series {
 }
 
 // joinAverages returns the averages of parts that were run with MetricRequest.Counts.
-func joinAverages(parts []Matrix) Matrix {
+func joinAverages(cpu *cpupool.Slot, parts []Matrix) Matrix {
 	var sumsOfParts, countsOfParts []Matrix
 	for _, part := range parts {
 		half := len(part) / 2
 		sumsOfParts, countsOfParts = append(sumsOfParts, part[:half]), append(countsOfParts, part[half:])
 	}
 	adding := Subexpr{Combine: CombineSum}
-	out, counts := adding.Join(sumsOfParts), adding.Join(countsOfParts)
+	out, counts := adding.Join(cpu, sumsOfParts), adding.Join(cpu, countsOfParts)
+	if cpu.Err() != nil {
+		return nil
+	}
 	for i := range out {
 		s := &out[i]
 		for k := range s.Points {

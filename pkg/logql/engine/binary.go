@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -20,7 +21,7 @@ func (e *evaluation) binary(ctx context.Context, expr *syntax.BinaryExpr) (*matr
 	if err != nil {
 		return nil, err
 	}
-	op := operation{expr: expr, acct: &e.q.acct}
+	op := operation{expr: expr, acct: &e.q.acct, cpu: e.q.cpu}
 	if err := op.acct.hold(int64(e.steps.n) * columnBytes * int64(left.columns()+right.columns())); err != nil {
 		return nil, err
 	}
@@ -37,16 +38,16 @@ func (e *evaluation) binary(ctx context.Context, expr *syntax.BinaryExpr) (*matr
 	op.match = newMatching(expr.Matching)
 	if expr.Op == "or" && e.ordered(expr) { // The result shows the order of both sides, also of one without a sort.
 		if !e.ordered(expr.Left) {
-			left.matrix.sortByLabels()
+			left.matrix.sortByLabels(e.q.cpu)
 		} else if !e.ordered(expr.Right) {
-			right.matrix.sortByLabels()
+			right.matrix.sortByLabels(e.q.cpu)
 		}
 	}
 	switch expr.Op {
 	case "and", "or", "unless":
 		return op.set(left.matrix, right.matrix)
 	}
-	return op.vectors(ctx, left.matrix, right.matrix)
+	return op.vectors(left.matrix, right.matrix)
 }
 
 func (o operand) columns() int {
@@ -60,6 +61,7 @@ func (o operand) columns() int {
 type operation struct {
 	expr  *syntax.BinaryExpr
 	acct  *memTracker
+	cpu   *cpupool.Slot
 	match *matching
 }
 
@@ -78,7 +80,7 @@ func (o *operation) calculate(left, right, keep float64) (float64, bool) {
 // scalar applies the operator to each value and a number, which is the left or the right operand.
 func (o *operation) scalar(m *matrix, number float64, numberLeft bool) *matrix {
 	out := newMatrix(m.steps)
-	for _, c := range m.columns {
+	for _, c := range m.all(o.cpu) {
 		to := out.newColumn(c.labels)
 		c.each(func(k int, v float64) {
 			left, right := v, number
@@ -122,9 +124,9 @@ func (m *matching) signature(l labels.Labels) string {
 }
 
 // bySignature groups the columns of a matrix.
-func (m *matching) bySignature(in *matrix) map[string][]*matrixColumn {
+func (m *matching) bySignature(cpu *cpupool.Slot, in *matrix) map[string][]*matrixColumn {
 	out := make(map[string][]*matrixColumn, len(in.columns))
-	for _, c := range in.columns {
+	for _, c := range in.all(cpu) {
 		s := m.signature(c.labels)
 		out[s] = append(out[s], c)
 	}
@@ -132,9 +134,9 @@ func (m *matching) bySignature(in *matrix) map[string][]*matrixColumn {
 }
 
 // presence returns, for each signature, the steps at which one of its columns has a value.
-func (m *matching) presence(in *matrix) map[string][]bool {
+func (m *matching) presence(cpu *cpupool.Slot, in *matrix) map[string][]bool {
 	out := make(map[string][]bool, len(in.columns))
-	for _, c := range in.columns {
+	for _, c := range in.all(cpu) {
 		s := m.signature(c.labels)
 		if out[s] == nil {
 			out[s] = make([]bool, in.steps)
@@ -150,7 +152,7 @@ func (m *matching) presence(in *matrix) map[string][]bool {
 func (o *operation) set(left, right *matrix) (*matrix, error) {
 	out := newMatrix(left.steps)
 	keep := func(in *matrix, others map[string][]bool, matched bool) {
-		for _, c := range in.columns {
+		for _, c := range in.all(o.cpu) {
 			partners := others[o.match.signature(c.labels)]
 			to := out.newColumn(c.labels)
 			c.each(func(k int, v float64) {
@@ -163,14 +165,14 @@ func (o *operation) set(left, right *matrix) (*matrix, error) {
 	}
 	switch o.expr.Op {
 	case "and":
-		keep(left, o.match.presence(right), true)
+		keep(left, o.match.presence(o.cpu, right), true)
 	case "unless":
-		keep(left, o.match.presence(right), false)
+		keep(left, o.match.presence(o.cpu, right), false)
 	case "or":
 		left.compact() // An empty column would give its place in the order to a column of the right side.
 		out.columns = append(out.columns, left.columns...)
-		keep(right, o.match.presence(left), false)
-		if err := out.unite(o.acct); err != nil {
+		keep(right, o.match.presence(o.cpu, left), false)
+		if err := out.unite(o.cpu, o.acct); err != nil {
 			return nil, err
 		}
 	}
@@ -179,11 +181,11 @@ func (o *operation) set(left, right *matrix) (*matrix, error) {
 }
 
 // unite merges columns of equal labels.
-func (m *matrix) unite(acct *memTracker) error {
-	columns := m.columns
+func (m *matrix) unite(cpu *cpupool.Slot, acct *memTracker) error {
+	before := *m
 	m.columns = nil
 	set := columnSet{m: m, acct: acct}
-	for _, c := range columns {
+	for _, c := range before.all(cpu) {
 		to, err := set.get(c.labels)
 		if err != nil {
 			return err
@@ -198,12 +200,12 @@ func (m *matrix) unite(acct *memTracker) error {
 }
 
 // vectors evaluates arithmetic and comparisons of two matrices.
-func (o *operation) vectors(ctx context.Context, left, right *matrix) (*matrix, error) {
+func (o *operation) vectors(left, right *matrix) (*matrix, error) {
 	many, one := left, right
 	if o.match.Card == syntax.OneToMany {
 		many, one = right, left
 	}
-	partners := o.match.bySignature(one)
+	partners := o.match.bySignature(o.cpu, one)
 	for _, columns := range partners {
 		if err := o.alone(columns, "one", "group_left or group_right"); err != nil {
 			return nil, err
@@ -212,11 +214,11 @@ func (o *operation) vectors(ctx context.Context, left, right *matrix) (*matrix, 
 	out := newMatrix(left.steps)
 	results := columnSet{m: out, acct: o.acct}
 	used := map[string][]bool{} // signatures and steps that have a result already, one to one
-	for _, c := range many.columns {
+	for _, c := range many.all(o.cpu) {
 		signature := o.match.signature(c.labels)
 		for _, p := range partners[signature] {
-			if err := ctx.Err(); err != nil {
-				return nil, err
+			if !o.cpu.Work(costOfSeries(left.steps)) {
+				return nil, o.cpu.Err()
 			}
 			to, err := results.get(o.labels(c.labels, p.labels))
 			if err != nil {
@@ -240,6 +242,9 @@ func (o *operation) alone(columns []*matrixColumn, side, hint string) error {
 		return nil
 	}
 	for k := range columns[0].has {
+		if !o.cpu.Work(len(columns) * valueCost) {
+			return o.cpu.Err()
+		}
 		var seen *matrixColumn
 		for _, c := range columns {
 			if !c.has[k] {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )
@@ -96,7 +97,7 @@ type collector interface {
 	// perBlock is the most entries that one block needs to yield.
 	perBlock() int
 	// result returns the entries in order.
-	result() []*entry
+	result(cpu *cpupool.Slot) []*entry
 }
 
 // repeatKey identifies duplicate entries.
@@ -267,7 +268,7 @@ func (b *topEntries) rejects(s *stream, ts int64) bool {
 func (b *topEntries) threshold() int64 { return b.limitAt.Load() }
 func (b *topEntries) perBlock() int    { return b.limit }
 
-func (b *topEntries) result() []*entry {
+func (b *topEntries) result(cpu *cpupool.Slot) []*entry {
 	b.seen.settle(b.entries)
 	// Entries are large, and with ties they may be many more than the limit. So only keys are sorted.
 	type key struct {
@@ -278,12 +279,12 @@ func (b *topEntries) result() []*entry {
 	for i := range keys {
 		keys[i] = key{b.entries[i].ts, i}
 	}
-	slices.SortFunc(keys, func(x, y key) int {
+	slices.SortFunc(keys, cpupool.Comparing(cpu, len(keys), func(x, y key) int {
 		if x.ts != y.ts {
 			return b.order.directed(cmp.Compare(x.ts, y.ts))
 		}
 		return b.order.compare(&b.entries[x.index], &b.entries[y.index])
-	})
+	}))
 	sorted := make([]*entry, min(b.limit, len(keys)))
 	for i := range sorted {
 		sorted[i] = &b.entries[keys[i].index]
@@ -358,7 +359,7 @@ func (t *intervalSampler) rejects(*stream, int64) bool { return false }
 
 func (t *intervalSampler) threshold() int64 { return t.limitAt.Load() }
 func (t *intervalSampler) perBlock() int    { return math.MaxInt }
-func (t *intervalSampler) result() []*entry {
+func (t *intervalSampler) result(*cpupool.Slot) []*entry {
 	t.settled(t.order.worst())
 	return t.taken
 }

@@ -47,7 +47,7 @@ func TestCollectorsKeepTheOrderOfCopies(t *testing.T) {
 					require.NoError(t, c.add(b))
 				}
 				var got []uint64
-				for _, e := range c.result() {
+				for _, e := range c.result(nil) {
 					got = append(got, e.hash)
 				}
 				if interval > 0 { // one per timestamp

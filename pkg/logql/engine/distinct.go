@@ -7,6 +7,8 @@ import (
 	"sort"
 
 	"github.com/axiomhq/hyperloglog"
+
+	"logstore/internal/cpupool"
 )
 
 // distinctAccumulator is the accumulator of approx_count_distinct. Its samples are hashes. It has a set for
@@ -36,7 +38,7 @@ func (a *distinctAccumulator) add(j int, _ int64, v float64) (grown int64) {
 // distinctMapBytes is about what the map of an accumulator takes, and distinctSetBytes what a set takes without values.
 const distinctMapBytes, distinctSetBytes = 200, 80
 
-func (a *distinctAccumulator) merge(other accumulator) (grown int64) {
+func (a *distinctAccumulator) merge(cpu *cpupool.Slot, other accumulator) (grown int64) {
 	o := other.(*distinctAccumulator)
 	if a.sets == nil {
 		a.sets = o.sets
@@ -53,6 +55,9 @@ func (a *distinctAccumulator) merge(other accumulator) (grown int64) {
 			into, from = from, into
 			a.sets[j] = into
 		}
+		if !cpu.Work(int(from.bytes())) {
+			break
+		}
 		grown += into.merge(from, a.room)
 	}
 	o.sets = nil
@@ -60,27 +65,33 @@ func (a *distinctAccumulator) merge(other accumulator) (grown int64) {
 }
 
 // evaluate counts a window exactly unless one of its buckets is a sketch.
-func (a *distinctAccumulator) evaluate(b *buckets, out []float64, has []bool) {
+func (a *distinctAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) {
 	used := slices.Sorted(maps.Keys(a.sets))
 	sketched := slices.DeleteFunc(slices.Clone(used), func(j int) bool { return a.sets[j].sketch == nil })
 	within := func(list []int, k int) []int {
 		return list[sort.SearchInts(list, b.from[k]):sort.SearchInts(list, b.to[k])]
 	}
-	exact := a.countExact(b, used)
+	exact := a.countExact(cpu, b, used)
 	for k := range b.from {
+		if !cpu.Work(valueCost) {
+			return
+		}
 		window := within(used, k)
 		out[k], has[k] = float64(exact[k]), len(window) > 0
 		if len(within(sketched, k)) > 0 {
-			out[k] = a.estimate(window)
+			out[k] = a.estimate(cpu, window)
 		}
 	}
 }
 
 // estimate returns the number of distinct values in some buckets.
-func (a *distinctAccumulator) estimate(window []int) float64 {
+func (a *distinctAccumulator) estimate(cpu *cpupool.Slot, window []int) float64 {
 	union := hyperloglog.NewNoSparse()
 	for _, j := range window {
 		set := a.sets[j]
+		if !cpu.Work(int(set.bytes())) {
+			break
+		}
 		if set.sketch == nil && set.bytes() > hyperLogLogBytes {
 			set.toSketch() // which the next windows merge faster
 		}
@@ -92,7 +103,7 @@ func (a *distinctAccumulator) estimate(window []int) float64 {
 // countExact returns for each step the number of distinct values in the exact sets of its window. It merges the sorted
 // sets, so that the buckets of each value come in order, and counts the value for the steps that no earlier bucket of
 // it has covered. The sets take no more values afterwards.
-func (a *distinctAccumulator) countExact(b *buckets, used []int) []int {
+func (a *distinctAccumulator) countExact(cpu *cpupool.Slot, b *buckets, used []int) []int {
 	changes := make([]int, len(b.from)+1)
 	var cursors setCursors
 	for _, j := range used {
@@ -103,13 +114,13 @@ func (a *distinctAccumulator) countExact(b *buckets, used []int) []int {
 		case len(used) == 1:
 			changes[c.first], changes[c.end] = set.count, -set.count
 		default:
-			c.values = set.sorted()
+			c.values = set.sorted(cpu)
 			cursors = append(cursors, c)
 		}
 	}
 	heap.Init(&cursors)
 	value, covered := uint64(0), 0
-	for len(cursors) > 0 {
+	for len(cursors) > 0 && cpu.Work(valueCost) {
 		c := &cursors[0]
 		if c.values[0] != value {
 			value, covered = c.values[0], 0

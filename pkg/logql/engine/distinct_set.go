@@ -7,6 +7,7 @@ import (
 
 	"github.com/axiomhq/hyperloglog"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 )
 
@@ -149,8 +150,8 @@ func (s *distinctSet) merge(other *distinctSet, room *exactRoom) (grown int64) {
 }
 
 // sorted returns the hashes in ascending order. The set takes no more values afterwards.
-func (s *distinctSet) sorted() []uint64 {
+func (s *distinctSet) sorted(cpu *cpupool.Slot) []uint64 {
 	s.slots = slices.DeleteFunc(s.slots, func(hash uint64) bool { return hash == 0 })
-	slices.Sort(s.slots)
+	cpupool.Sort(cpu, s.slots)
 	return s.slots
 }

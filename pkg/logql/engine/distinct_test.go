@@ -49,9 +49,9 @@ func TestDistinctAgainstSets(t *testing.T) {
 				}
 			}
 		}
-		workers[0].merge(workers[1])
+		workers[0].merge(nil, workers[1])
 		got, has, estimated := make([]float64, len(want)), make([]bool, len(want)), false
-		workers[0].evaluate(b, got, has)
+		workers[0].evaluate(nil, b, got, has)
 		for k := range want {
 			n := float64(len(want[k]))
 			require.Equal(t, n > 0, has[k], "%s, step %d", name, k)
@@ -72,9 +72,9 @@ func TestDistinctOfMillions(t *testing.T) {
 		for i := range values {
 			workers[i%2].add(0, 0, float64(i+1))
 		}
-		workers[0].merge(workers[1])
+		workers[0].merge(nil, workers[1])
 		got := []float64{0}
-		workers[0].evaluate(b, got, []bool{false})
+		workers[0].evaluate(nil, b, got, []bool{false})
 		runtime.ReadMemStats(&after)
 		require.InDelta(t, values, got[0], float64(values)*tolerance)
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(100e6), "all allocations, garbage included")

@@ -25,6 +25,8 @@
 // An expression is evaluated column by column. A matrix has a value for each series and step, and whether it is
 // present. An instant query is a matrix with one step.
 //
+// Windows, operators and sorts report their work to query.cpu, so that they take turns and end with the query.
+//
 // Quantiles keep all samples while the memory limit of the query allows it. Beyond that they use sketches
 // (quantile.go). Counts of distinct values are exact in the same way, and beyond that use HyperLogLog (distinct.go).
 //

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -57,6 +58,9 @@ type query struct {
 	acct    memTracker
 	builds  blockplan.Builds
 	workers int
+	// cpu is the slot of the run's own goroutine, which releases it before it waits for workers. Once the context has
+	// ended, whatever reports to it leaves its work incomplete, and run returns the error in place of the result.
+	cpu *cpupool.Slot
 	// openers is how many chunks may always be open, and fetches how many may be on their way while the run waits.
 	openers int
 	fetches int
@@ -107,10 +111,15 @@ func (q *query) newWindow(ctx context.Context) *blockplan.Window {
 }
 
 // run evaluates a request by its kind, which must be the kind of its expression.
-func (q *query) run(ctx context.Context, req Request) (Value, error) {
+func (q *query) run(ctx context.Context, req Request) (_ Value, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	q.cpu = cpupool.NewSlot(ctx)
+	defer func() {
+		q.cpu.Release()
+		err = cmp.Or(q.cpu.Err(), err)
+	}()
 	switch expr := q.common.Expr.(type) {
 	case *syntax.LogQuery:
 		switch req := req.(type) {

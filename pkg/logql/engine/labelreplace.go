@@ -23,20 +23,18 @@ func (e *evaluation) labelReplace(ctx context.Context, r *syntax.LabelReplace) (
 	}
 	builder := labels.NewBuilder(labels.EmptyLabels())
 	references := int64(strings.Count(r.Replacement, "$"))
-	slot := cpupool.NewSlot(ctx)
-	defer slot.Release()
-	for i, c := range m.columns {
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
+	for i, c := range m.all(e.q.cpu) {
 		source := c.labels.Get(r.Src)
-		match := re.Find(slot, []byte(source))
+		match := re.Find(e.q.cpu, []byte(source))
 		if match == nil {
 			continue
 		}
 		// A reference is at most the whole source, so that some calls in each other could make any length. There are
 		// two copies for a moment.
 		most := int64(len(r.Replacement)) + references*int64(len(source))
+		if !e.q.cpu.Work(int(min(most, model.MaxLabelText))) {
+			break
+		}
 		if err := e.q.acct.hold(2 * most); err != nil {
 			return nil, err
 		}
@@ -49,5 +47,5 @@ func (e *evaluation) labelReplace(ctx context.Context, r *syntax.LabelReplace) (
 		m.columns[i] = &matrixColumn{labels: builder.Labels(), values: c.values, has: c.has}
 		_ = e.q.acct.hold(-most) // giving back never fails
 	}
-	return m, slot.Err()
+	return m, nil
 }

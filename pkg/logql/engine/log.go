@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/blockcache"
 	"logstore/pkg/logql/blockplan"
@@ -252,6 +253,7 @@ func (r *logRun) reaching(streams []*stream) (n int64) {
 
 // run dispatches work until the result is complete. It returns when all goroutines have ended.
 func (r *logRun) run(ctx context.Context) error {
+	r.q.cpu.Release()
 	var failed error
 	for {
 		if failed == nil {
@@ -279,6 +281,9 @@ func (r *logRun) run(ctx context.Context) error {
 // dispatch starts goroutines for the best items as long as there is room.
 func (r *logRun) dispatch(ctx context.Context) error {
 	for len(r.opening) < r.width() && r.chunks.Len() > 0 && !r.collector.settled(r.edge()) && r.wanted(r.chunks.edge()) {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		if !r.mayOpen() {
 			break
 		}
@@ -420,6 +425,9 @@ func (r *logRun) value(entries []*entry) Streams {
 	streams, sizes := make(Streams, 0, expected), make([]int, 0, expected)
 	streamOf := make([]int32, len(entries))
 	for i, e := range entries {
+		if !r.q.cpu.Work(seriesCost) {
+			return nil
+		}
 		at, known := byResult[e.res]
 		if !known {
 			l := e.res.Labels
@@ -449,6 +457,7 @@ func (r *logRun) value(entries []*entry) Streams {
 		s.Entries = append(s.Entries, out)
 	}
 	r.q.acct.returned = int64(len(entries))
-	slices.SortFunc(streams, func(a, b LogStream) int { return labels.Compare(a.Labels, b.Labels) })
+	byLabels := func(a, b LogStream) int { return labels.Compare(a.Labels, b.Labels) }
+	slices.SortFunc(streams, cpupool.Comparing(r.q.cpu, len(streams), byLabels))
 	return streams
 }

@@ -92,7 +92,7 @@ func (r *logRun) noteCut(o *logOutcome) error {
 
 // finish returns the result. If copies may have changed it, the cut blocks are first read again with all their ties.
 func (r *logRun) finish(ctx context.Context, seen *firstPositions) ([]*entry, error) {
-	cut, result := &r.cut, r.collector.result()
+	cut, result := &r.cut, r.collector.result(r.q.cpu)
 	_ = r.q.acct.hold(-cut.bytes) // Releasing never fails.
 	if len(cut.items) == 0 || r.collector.rejects(cut.at.stream, cut.at.ts) {
 		return result, nil
@@ -111,7 +111,7 @@ func (r *logRun) finish(ctx context.Context, seen *firstPositions) ([]*entry, er
 	if err := r.run(ctx); err != nil {
 		return nil, err
 	}
-	return r.collector.result(), nil
+	return r.collector.result(r.q.cpu), nil
 }
 
 // hasLineOf reports whether an entry of the result may have a copy among the unread ties.

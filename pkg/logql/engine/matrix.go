@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/model"
 )
 
@@ -30,6 +32,22 @@ type matrixColumn struct {
 const columnBytes = 9
 
 func newMatrix(steps int) *matrix { return &matrix{steps: steps} }
+
+// valueCost and seriesCost are what cpupool.Slot.Work is told for a value, and for the labels of a series.
+const valueCost, seriesCost = 8, 128
+
+func costOfSeries(values int) int { return seriesCost + values*valueCost }
+
+// all yields the columns, and reports the work of one pass over each. It stops once the query has ended.
+func (m *matrix) all(cpu *cpupool.Slot) iter.Seq2[int, *matrixColumn] {
+	return func(yield func(int, *matrixColumn) bool) {
+		for i, c := range m.columns {
+			if !cpu.Work(costOfSeries(m.steps)) || !yield(i, c) {
+				return
+			}
+		}
+	}
+}
 
 // newColumn makes a column that is not part of the matrix yet.
 func (m *matrix) newColumn(l labels.Labels) *matrixColumn {
@@ -139,9 +157,12 @@ func (c *matrixColumn) restsOf() []float64 {
 }
 
 // fromSeries is the inverse of points; what is not of a step is left out.
-func fromSeries(series Matrix, s steps) *matrix {
+func fromSeries(cpu *cpupool.Slot, series Matrix, s steps) *matrix {
 	m := newMatrix(s.n)
 	for i := range series {
+		if !cpu.Work(costOfSeries(s.n)) {
+			break
+		}
 		c := m.newColumn(series[i].Labels)
 		for _, p := range series[i].Points {
 			if k := s.index(p.T); k >= 0 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -79,10 +80,10 @@ func (e *evaluation) value(expr syntax.SampleExpr, m *matrix) (Value, error) {
 	if e.ordered(expr) {
 		m.columns = slices.Clone(inOrder)
 	} else if tooMany {
-		m.keepFirst(limit + 1) // one more shows whether the last one is a duplicate
+		m.keepFirst(e.q.cpu, limit+1) // one more shows whether the last one is a duplicate
 		inOrder = m.columns
 	}
-	m.sortByLabels()
+	m.sortByLabels(e.q.cpu)
 	for i := 1; i < len(m.columns); i++ {
 		if labels.Equal(m.columns[i].labels, m.columns[i-1].labels) {
 			return nil, queryErrorf(ErrDuplicateSeries, "the result has %s: %s", ErrDuplicateSeries, m.columns[i].labels)
@@ -97,13 +98,13 @@ func (e *evaluation) value(expr syntax.SampleExpr, m *matrix) (Value, error) {
 		return nil, err
 	}
 	series := make([]Series, 0, len(m.columns))
-	for _, c := range m.columns {
+	for _, c := range m.all(e.q.cpu) {
 		points := c.points(e.steps)
 		e.q.acct.returned += int64(len(points))
 		series = append(series, Series{Labels: c.labels, Points: points, Rests: c.restsOf()})
 	}
 	if e.req.Counts {
-		series = appendCounts(series, m, e.steps)
+		series = appendCounts(e.q.cpu, series, m, e.steps)
 	}
 	if e.req.Instant {
 		return Vector(series), nil
@@ -124,7 +125,7 @@ func (e *evaluation) evaluate(ctx context.Context, expr syntax.SampleExpr) (oper
 		return operand{}, err
 	}
 	if known, ok := e.req.Precomputed[expr]; ok {
-		return operand{matrix: fromSeries(known, e.steps)}, nil
+		return operand{matrix: fromSeries(e.q.cpu, known, e.steps)}, nil
 	}
 	var m *matrix
 	var err error
@@ -183,7 +184,7 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 		e.q.acct.names = s.names
 	}
 	if plan.absent {
-		m = absence(m, agg.Query.Matchers)
+		m = absence(e.q.cpu, m, agg.Query.Matchers)
 	}
 	e.ranges[plan.key] = m
 	if early != nil && early.checkpoint.Steps > 0 {
@@ -197,7 +198,7 @@ func (m *matrix) clone() *matrix { return &matrix{steps: m.steps, columns: slice
 
 // absence has the value 1 where the matrix has none. Its labels are those that the selector demands to be equal to one
 // value.
-func absence(m *matrix, matchers []*labels.Matcher) *matrix {
+func absence(cpu *cpupool.Slot, m *matrix, matchers []*labels.Matcher) *matrix {
 	b := labels.NewBuilder(labels.EmptyLabels())
 	seen := map[string]bool{}
 	for _, matcher := range matchers {
@@ -214,6 +215,9 @@ func absence(m *matrix, matchers []*labels.Matcher) *matrix {
 	out := newMatrix(m.steps)
 	c := out.newColumn(b.Labels())
 	for k := range c.has {
+		if !cpu.Work(len(m.columns)) {
+			break
+		}
 		if !slices.ContainsFunc(m.columns, func(c *matrixColumn) bool { return c.has[k] }) {
 			c.set(k, 1)
 		}

@@ -3,6 +3,7 @@ package engine
 import (
 	"math"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/pipeline"
 )
 
@@ -105,9 +106,12 @@ func (a *nestedAccumulator) eachListed(s innerSeries, visit func(*listedSample))
 	visit(&a.listed[s.at])
 }
 
-func (a *nestedAccumulator) merge(other accumulator) (grown int64) {
+func (a *nestedAccumulator) merge(cpu *cpupool.Slot, other accumulator) (grown int64) {
 	o := other.(*nestedAccumulator)
 	for id, s := range o.series {
+		if !cpu.Work(seriesCost) {
+			break
+		}
 		if s.samples > 0 {
 			o.eachListed(s, func(l *listedSample) { grown += a.addTo(id, int(l.bucket), l.ts, l.v) })
 			grown -= innerBytes + listedBytes*int64(s.samples) // The other accumulator is garbage now.
@@ -119,7 +123,7 @@ func (a *nestedAccumulator) merge(other accumulator) (grown int64) {
 			continue
 		}
 		to, moved := a.accumulatorOf(id, own)
-		grown += moved + to.merge(o.accumulators[s.at])
+		grown += moved + to.merge(cpu, o.accumulators[s.at])
 	}
 	*o = nestedAccumulator{}
 	return grown
@@ -133,12 +137,12 @@ func (a *nestedAccumulator) shrink() (grown int64) {
 	return grown
 }
 
-func (a *nestedAccumulator) evaluate(b *buckets, out []float64, has []bool) {
+func (a *nestedAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) {
 	steps := bucketPerStep(len(out))
 	group := a.outer(steps)
 	// out and has serve each inner series, and are empty again after it.
 	fold := func(inner accumulator, firstBucket, lastBucket int) {
-		inner.evaluate(b, out, has)
+		inner.evaluate(cpu, b, out, has)
 		from, to := b.stepsOver(firstBucket, lastBucket+1)
 		for k := from; k < to; k++ {
 			if has[k] {
@@ -150,6 +154,9 @@ func (a *nestedAccumulator) evaluate(b *buckets, out []float64, has []bool) {
 
 	var scratch accumulator
 	for _, s := range a.series {
+		if !cpu.Work(seriesCost) {
+			return
+		}
 		if s.samples == 0 {
 			fold(a.accumulators[s.at], 0, b.len()-1)
 			continue
@@ -166,7 +173,7 @@ func (a *nestedAccumulator) evaluate(b *buckets, out []float64, has []bool) {
 		})
 		fold(scratch, first, last)
 	}
-	group.evaluate(steps, out, has)
+	group.evaluate(cpu, steps, out, has)
 }
 
 // addNested is addEntry for a nested aggregation.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -38,12 +39,13 @@ func (e *evaluation) ordered(expr syntax.SampleExpr) bool {
 	return false
 }
 
-func (m *matrix) sortByLabels() {
-	slices.SortFunc(m.columns, func(a, b *matrixColumn) int { return labels.Compare(a.labels, b.labels) })
+func (m *matrix) sortByLabels(cpu *cpupool.Slot) {
+	byLabels := func(a, b *matrixColumn) int { return labels.Compare(a.labels, b.labels) }
+	slices.SortFunc(m.columns, cpupool.Comparing(cpu, len(m.columns), byLabels))
 }
 
 // keepFirst keeps the n columns that are first by their labels, in that order. Most other columns cost one comparison.
-func (m *matrix) keepFirst(n int) {
+func (m *matrix) keepFirst(cpu *cpupool.Slot, n int) {
 	all := m.columns
 	m.columns = nil
 	var last *matrixColumn // of the n first columns so far
@@ -52,19 +54,19 @@ func (m *matrix) keepFirst(n int) {
 			continue
 		}
 		if m.columns = append(m.columns, c); len(m.columns) == 2*n {
-			m.sortByLabels()
+			m.sortByLabels(cpu)
 			m.columns, last = m.columns[:n], m.columns[n-1]
 		}
 	}
-	m.sortByLabels()
+	m.sortByLabels(cpu)
 	m.columns = m.columns[:min(n, len(m.columns))]
 }
 
 // sortByValue orders a matrix of one step. NaN goes last, and equal values are ordered by their labels.
-func (m *matrix) sortByValue(descending bool) {
+func (m *matrix) sortByValue(cpu *cpupool.Slot, descending bool) {
 	m.compact()
-	m.sortByLabels()
-	slices.SortStableFunc(m.columns, func(a, b *matrixColumn) int {
+	m.sortByLabels(cpu)
+	slices.SortStableFunc(m.columns, cpupool.Comparing(cpu, len(m.columns), func(a, b *matrixColumn) int {
 		x, y := a.values[0], b.values[0]
 		if math.IsNaN(x) || math.IsNaN(y) {
 			return boolToInt(math.IsNaN(x)) - boolToInt(math.IsNaN(y))
@@ -73,5 +75,5 @@ func (m *matrix) sortByValue(descending bool) {
 			x, y = y, x
 		}
 		return boolToInt(x > y) - boolToInt(x < y)
-	})
+	}))
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"logstore/internal/cpupool"
 )
 
 // quantileAccumulator is the accumulator of quantile_over_time. It keeps all samples, so that quantiles are exact,
@@ -54,13 +56,16 @@ func (s *quantileAccumulator) shrink() int64 {
 	return grown
 }
 
-func (s *quantileAccumulator) merge(other accumulator) int64 {
+func (s *quantileAccumulator) merge(cpu *cpupool.Slot, other accumulator) int64 {
 	o := other.(*quantileAccumulator)
 	if s.sketches == nil && o.sketches == nil {
-		return s.sampleAccumulator.merge(&o.sampleAccumulator)
+		return s.sampleAccumulator.merge(cpu, &o.sampleAccumulator)
 	}
 	grown := s.shrink() + o.shrink()
 	for j, sk := range o.sketches {
+		if !cpu.Work(len(sk) * valueCost) {
+			break
+		}
 		for b, samples := range sk {
 			grown += s.count(j, b, samples)
 		}
@@ -68,14 +73,17 @@ func (s *quantileAccumulator) merge(other accumulator) int64 {
 	return grown
 }
 
-func (s *quantileAccumulator) evaluate(b *buckets, out []float64, has []bool) {
+func (s *quantileAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) {
 	if s.sketches == nil {
-		s.sampleAccumulator.evaluate(b, out, has)
+		s.sampleAccumulator.evaluate(cpu, b, out, has)
 		return
 	}
 	for k := range b.from {
 		window := sketch{}
 		for j := b.from[k]; j < b.to[k]; j++ {
+			if !cpu.Work((1 + len(s.sketches[j])) * valueCost) {
+				return
+			}
 			for b, samples := range s.sketches[j] {
 				window[b] += samples
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -40,6 +41,9 @@ func (e *evaluation) samples(ctx context.Context, agg *syntax.RangeAggregation) 
 	var builder labels.ScratchBuilder
 	for _, series := range set.all {
 		kept := series.accumulator.(*sampleAccumulator)
+		if !e.q.cpu.Work(costOfSeries(len(kept.samples))) {
+			break
+		}
 		s := Series{Labels: series.labels, Points: make([]Point, 0, len(kept.samples))}
 		if plan.keyed() {
 			s.Labels = plan.pipe.GroupLabels(&builder, series.key)
@@ -50,7 +54,8 @@ func (e *evaluation) samples(ctx context.Context, agg *syntax.RangeAggregation) 
 			}
 		}
 		kept.samples = nil // The points take their place in the memory of the query.
-		slices.SortFunc(s.Points, func(x, y Point) int { return cmp.Compare(x.T, y.T) })
+		byBucket := func(x, y Point) int { return cmp.Compare(x.T, y.T) }
+		slices.SortFunc(s.Points, cpupool.Comparing(e.q.cpu, len(s.Points), byBucket))
 		if len(s.Points) > 0 {
 			out = append(out, s)
 		}
@@ -65,6 +70,8 @@ func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Mat
 	if err != nil || s.n == 0 {
 		return nil, err
 	}
+	cpu := cpupool.NewSlot(ctx)
+	defer cpu.Release()
 	var numbers LabelNumbers
 	var groups [][]Series
 	for _, series := range slices.Concat(parts...) {
@@ -94,11 +101,11 @@ func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Mat
 			}
 		}
 		clear(c.has)
-		all.evaluate(b, c.values, c.has)
+		all.evaluate(cpu, b, c.values, c.has)
 		if err := lim.Hold(pointBytes * int64(c.present())); err != nil {
 			return nil, err
 		}
 		out = append(out, Series{Labels: group[0].Labels, Points: c.points(s)})
 	}
-	return out, nil
+	return out, cpu.Err()
 }

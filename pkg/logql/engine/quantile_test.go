@@ -66,17 +66,17 @@ func TestQuantileStoreShrinks(t *testing.T) {
 			late.add(j, ts, v)
 		}
 	}
-	early.merge(late) // one has samples, the other one sketches
+	early.merge(nil, late) // one has samples, the other one sketches
 	want, has := make([]float64, 20), make([]bool, 20)
-	exact.evaluate(b, want, has)
+	exact.evaluate(nil, b, want, has)
 	got, hasToo := make([]float64, 20), make([]bool, 20)
-	early.evaluate(b, got, hasToo)
+	early.evaluate(nil, b, got, hasToo)
 	require.Equal(t, has, hasToo)
 	for k := range want {
 		require.InEpsilon(t, want[k], got[k], 0.01)
 	}
 	freed := -exact.shrink()
 	require.Greater(t, freed, bytes*3/4)
-	exact.evaluate(b, got, has)
+	exact.evaluate(nil, b, got, has)
 	require.InEpsilon(t, want[3], got[3], 0.01)
 }

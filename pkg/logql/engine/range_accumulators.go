@@ -24,7 +24,7 @@ var rangeAccumulators = map[string]func(p *rangePlan){
 }
 
 // useSamples keeps all samples, which suits any function.
-func useSamples(value func(window []timed, start, end int64, scratch []float64) (float64, bool)) func(*rangePlan) {
+func useSamples(value windowFunc) func(*rangePlan) {
 	return func(p *rangePlan) {
 		p.newAccumulator = func(*buckets) accumulator { return &sampleAccumulator{value: value} }
 	}

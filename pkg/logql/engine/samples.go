@@ -6,15 +6,19 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"logstore/internal/cpupool"
 )
 
 // sampleAccumulator keeps all samples of a series.
 type sampleAccumulator struct {
 	samples []timed
-	// value calculates a window's value of its samples in the order of time; ok is false if they have none. It may
-	// reorder scratch, which has at least as much room as there are samples.
-	value func(window []timed, start, end int64, scratch []float64) (v float64, ok bool)
+	value   windowFunc
 }
+
+// windowFunc calculates a window's value of its samples in the order of time; ok is false if they have none. It may
+// reorder scratch, which has at least as much room as there are samples. It reports to cpu what exceeds one pass.
+type windowFunc func(cpu *cpupool.Slot, window []timed, start, end int64, scratch []float64) (v float64, ok bool)
 
 const sampleBytes = 16
 
@@ -24,34 +28,42 @@ func (s *sampleAccumulator) add(_ int, ts int64, v float64) int64 {
 	return int64(cap(s.samples)-before) * sampleBytes
 }
 
-func (s *sampleAccumulator) merge(other accumulator) int64 {
+func (s *sampleAccumulator) merge(_ *cpupool.Slot, other accumulator) int64 {
 	before := cap(s.samples)
 	s.samples = append(s.samples, other.(*sampleAccumulator).samples...)
 	return int64(cap(s.samples)-before) * sampleBytes
 }
 
-func (s *sampleAccumulator) evaluate(b *buckets, out []float64, has []bool) {
-	slices.SortStableFunc(s.samples, func(x, y timed) int { return cmp.Compare(x.ts, y.ts) })
+func (s *sampleAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) {
+	byTime := func(x, y timed) int { return cmp.Compare(x.ts, y.ts) }
+	slices.SortStableFunc(s.samples, cpupool.Comparing(cpu, len(s.samples), byTime))
+	if cpu.Err() != nil {
+		return
+	}
 	scratch := make([]float64, 0, len(s.samples))
 	at := func(ts int64) int {
 		return sort.Search(len(s.samples), func(i int) bool { return s.samples[i].ts > ts })
 	}
 	for k := range b.from {
 		start, end := b.bounds[b.from[k]], b.bounds[b.to[k]]
-		if window := s.samples[at(start):at(end)]; len(window) > 0 {
-			out[k], has[k] = s.value(window, start, end, scratch)
+		window := s.samples[at(start):at(end)]
+		if !cpu.Work((1 + len(window)) * valueCost) {
+			return
+		}
+		if len(window) > 0 {
+			out[k], has[k] = s.value(cpu, window, start, end, scratch)
 		}
 	}
 }
 
 // quantileOf returns the value function of quantile_over_time.
-func quantileOf(q float64) func(window []timed, start, end int64, scratch []float64) (float64, bool) {
-	return func(window []timed, _, _ int64, scratch []float64) (float64, bool) {
+func quantileOf(q float64) windowFunc {
+	return func(cpu *cpupool.Slot, window []timed, _, _ int64, scratch []float64) (float64, bool) {
 		values := scratch[:0]
 		for _, s := range window {
 			values = append(values, s.v)
 		}
-		slices.Sort(values) // NaN first
+		cpupool.Sort(cpu, values) // NaN first
 		return quantile(q, len(values), func(rank int) float64 { return values[rank] }), true
 	}
 }
@@ -79,7 +91,7 @@ func quantile(q float64, n int, at func(rank int) float64) float64 {
 // As in PromQL, the increase is extrapolated to the bounds of the window if these are about as near as another sample
 // would be, and else by half of what lies between two samples. Lines arrive less evenly than scrapes, so that the
 // longest gap between samples is the measure and not the average one. A single sample has no rate.
-func counterRate(window []timed, start, end int64, _ []float64) (float64, bool) {
+func counterRate(_ *cpupool.Slot, window []timed, start, end int64, _ []float64) (float64, bool) {
 	first, last := window[0], window[len(window)-1]
 	sampled := float64(last.ts - first.ts)
 	if sampled == 0 {

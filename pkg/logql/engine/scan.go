@@ -69,6 +69,7 @@ func (s *scan) selectStreams(ctx context.Context) ([]*stream, error) {
 
 // run reads all that the plan needs and returns the series of all workers.
 func (s *scan) run(ctx context.Context) (*seriesSet, error) {
+	s.q.cpu.Release()
 	streams, err := s.selectStreams(ctx)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	return set, s.q.acct.hold(set.merge(&counted.series))
+	return set, s.q.acct.hold(set.merge(s.q.cpu, &counted.series))
 }
 
 // read reads the chunks of streams and returns the series of all workers.
@@ -118,7 +119,7 @@ func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) 
 	}
 	set := &workers[0].series
 	for _, w := range workers[1:] {
-		if err := s.q.acct.hold(set.merge(&w.series)); err != nil {
+		if err := s.q.acct.hold(set.merge(s.q.cpu, &w.series)); err != nil {
 			return nil, err
 		}
 	}
@@ -127,7 +128,7 @@ func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) 
 
 // evaluate makes a matrix of the windows of the series.
 func (s *scan) evaluate(set *seriesSet, req *MetricRequest) (*matrix, error) {
-	all := set.all
+	all, cpu := set.all, s.q.cpu
 	m := newMatrix(len(s.buckets.from))
 	cells := len(all) * m.steps
 	if err := s.q.acct.hold(int64(cells) * columnBytes); err != nil {
@@ -138,16 +139,19 @@ func (s *scan) evaluate(set *seriesSet, req *MetricRequest) (*matrix, error) {
 	m.columns = make([]*matrixColumn, 0, len(all))
 	var builder labels.ScratchBuilder
 	for i, series := range all {
+		if !cpu.Work(costOfSeries(m.steps)) {
+			break
+		}
 		c := &columns[i]
 		c.values, values = values[:m.steps:m.steps], values[m.steps:]
 		c.has, has = has[:m.steps:m.steps], has[m.steps:]
-		series.accumulator.evaluate(s.buckets, c.values, c.has)
+		series.accumulator.evaluate(cpu, s.buckets, c.values, c.has)
 		if sums, ok := series.accumulator.(*windowAccumulator[Sum]); ok && req.Rests && s.plan.per == 1 {
 			c.rests = make([]float64, m.steps)
-			(&windowAccumulator[Sum]{kind: &rests, pages: sums.pages, width: sums.width}).evaluate(s.buckets, c.rests, c.has)
+			(&windowAccumulator[Sum]{kind: &rests, pages: sums.pages, width: sums.width}).evaluate(cpu, s.buckets, c.rests, c.has)
 		}
 		if averages, ok := series.accumulator.(*windowAccumulator[mean]); ok && req.Counts {
-			c.splitMeans(averages, s.buckets)
+			c.splitMeans(cpu, averages, s.buckets)
 		}
 		if !slices.Contains(c.has, true) {
 			continue
@@ -162,5 +166,5 @@ func (s *scan) evaluate(set *seriesSet, req *MetricRequest) (*matrix, error) {
 		}
 		m.columns = append(m.columns, c)
 	}
-	return m, nil
+	return m, cpu.Err()
 }

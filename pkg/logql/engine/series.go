@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/pipeline"
 )
 
@@ -124,11 +125,14 @@ func (t *seriesSet) place(s seriesSlot) {
 }
 
 // merge adds the series of another set, which must not be used any more.
-func (t *seriesSet) merge(other *seriesSet) (grown int64) {
+func (t *seriesSet) merge(cpu *cpupool.Slot, other *seriesSet) (grown int64) {
 	for _, o := range other.all {
+		if !cpu.Work(seriesCost) {
+			break
+		}
 		hash := hashOfKey(o.key)
 		if r := t.find(hash, o.key); r != nil {
-			grown += r.accumulator.merge(o.accumulator)
+			grown += r.accumulator.merge(cpu, o.accumulator)
 			continue
 		}
 		t.insert(hash, o)

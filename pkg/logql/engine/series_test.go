@@ -23,7 +23,7 @@ func TestKeyTable(t *testing.T) {
 		r, _ := b.get(fmt.Append(nil, i), newStore)
 		r.sum.add(0, 0, 10)
 	}
-	a.merge(&b)
+	a.merge(nil, &b)
 	require.Len(t, a.all, 2*keys)
 	for i := range 2 * keys {
 		r, grown := a.get(fmt.Append(nil, i), newStore)

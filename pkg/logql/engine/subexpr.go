@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -30,9 +31,10 @@ func withInnermost(expr syntax.SampleExpr, agg *syntax.RangeAggregation) syntax.
 }
 
 // Join combines the results of the parts of a subexpression, not yet divided. Points of the parts are not changed.
-func (l *Subexpr) Join(parts []Matrix) Matrix {
+// The caller must check cpu.Err.
+func (l *Subexpr) Join(cpu *cpupool.Slot, parts []Matrix) Matrix {
 	if l.Combine == CombineAverage {
-		return joinAverages(parts)
+		return joinAverages(cpu, parts)
 	}
 	var out Matrix
 	if l.Combine == CombineNone || l.Combine == CombineAppend {
@@ -45,6 +47,9 @@ func (l *Subexpr) Join(parts []Matrix) Matrix {
 	for _, part := range parts {
 		for i := range part {
 			s := &part[i]
+			if !cpu.Work(costOfSeries(len(s.Points))) {
+				return nil
+			}
 			k, known := numbers.Of(s.Labels)
 			if !known {
 				out = append(out, Series{Labels: s.Labels, Points: slices.Clone(s.Points), Rests: slices.Clone(s.Rests)})

@@ -90,7 +90,7 @@ func TestAggregatesAreExact(t *testing.T) {
 			c.set(0, v)
 			m.columns = append(m.columns, c)
 		}
-		out, err := aggregate(m, &syntax.VectorAggregation{Op: op}, &memTracker{}, false)
+		out, err := aggregate(nil, m, &syntax.VectorAggregation{Op: op}, &memTracker{}, false)
 		require.NoError(t, err)
 		require.Equal(t, want, out.columns[0].values[0], "%s of %v", op, values)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
@@ -120,8 +121,8 @@ func (a *dividingAccumulator) add(j int, ts int64, v float64) int64 {
 	return a.accumulator.add(j, ts, v/a.per)
 }
 
-func (a *dividingAccumulator) merge(other accumulator) int64 {
-	return a.accumulator.merge(other.(*dividingAccumulator).accumulator)
+func (a *dividingAccumulator) merge(cpu *cpupool.Slot, other accumulator) int64 {
+	return a.accumulator.merge(cpu, other.(*dividingAccumulator).accumulator)
 }
 
 // hashSet has the hashes of the samples of all workers.
