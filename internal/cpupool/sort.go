@@ -29,7 +29,7 @@ func Comparing[T any](s *Slot, n int, compare func(a, b T) int) func(a, b T) int
 }
 
 // Sort is slices.Sort that reports its work. It partitions long lists itself, because a function for each comparison
-// would make a sort of numbers much slower.
+// would make a sort of numbers much slower. The order of equal elements, such as 0 and -0, differs between runs.
 func Sort[T cmp.Ordered](s *Slot, list []T) {
 	for len(list) > sortAtOnce && s.Work(len(list)*compareCost) {
 		pivot, low, high := list[rand.IntN(len(list))], 0, len(list)-1

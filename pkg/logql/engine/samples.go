@@ -35,8 +35,13 @@ func (s *sampleAccumulator) merge(_ *cpupool.Slot, other accumulator) int64 {
 }
 
 func (s *sampleAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) {
-	byTime := func(x, y timed) int { return cmp.Compare(x.ts, y.ts) }
-	slices.SortStableFunc(s.samples, cpupool.Comparing(cpu, len(s.samples), byTime))
+	// This is cpupool.Comparing without its second call for each comparison, as many queries spend most time here.
+	slices.SortStableFunc(s.samples, func(x, y timed) int {
+		if !cpu.Work(valueCost) {
+			return 0
+		}
+		return cmp.Compare(x.ts, y.ts)
+	})
 	if cpu.Err() != nil {
 		return
 	}
@@ -64,9 +69,20 @@ func quantileOf(q float64) windowFunc {
 			values = append(values, s.v)
 		}
 		cpupool.Sort(cpu, values) // NaN first
-		return quantile(q, len(values), func(rank int) float64 { return values[rank] }), true
+		at := func(rank int) float64 { return values[rank] }
+		if v := quantile(q, len(values), at); v != 0 || !slices.ContainsFunc(window, isNegativeZero) {
+			return v, true
+		}
+		// 0 and -0 are equal, so the sign depends on the algorithm. Package slices gives the same sign in each run.
+		for i, s := range window {
+			values[i] = s.v
+		}
+		slices.SortFunc(values, cpupool.Comparing(cpu, len(values), cmp.Compare[float64]))
+		return quantile(q, len(values), at), true
 	}
 }
+
+func isNegativeZero(s timed) bool { return s.v == 0 && math.Signbit(s.v) }
 
 // quantile interpolates between the two of n values nearest to q; at returns the value of a rank.
 func quantile(q float64, n int, at func(rank int) float64) float64 {
