@@ -58,7 +58,7 @@ func mean2(v []float64) float64 {
 var newStores = map[string]func(*buckets) accumulator{
 	"sum": cells(&sums), "total": cells(&totals), "min": cells(&minima), "max": cells(&maxima), "avg": cells(&means), "stdvar": cells(&variances),
 	"first": cells(&earliest), "last": cells(&latest),
-	"median": func(b *buckets) accumulator { return newQuantileAccumulator(0.5, b) },
+	"median": func(b *buckets) accumulator { return newQuantileAccumulator(0.5, b, nil) },
 }
 
 func TestStores(t *testing.T) {

@@ -22,10 +22,15 @@ const (
 
 // exactRoom is the memory that the exact sets of one aggregation may still take, in all workers together. Sets that are
 // no larger than a sketch need none of it.
-type exactRoom struct{ free atomic.Int64 }
+type exactRoom struct {
+	free atomic.Int64
+	// memory is the account of the run, on which exact quantiles draw directly.
+	memory *membudget.Account
+}
 
 // reset makes room for a run that draws on an account: half of what the query may hold, up to maxExactBytes.
 func (r *exactRoom) reset(memory *membudget.Account) {
+	r.memory = memory
 	r.free.Store(min(maxExactBytes, memory.Limit()/2-memory.Held()))
 }
 

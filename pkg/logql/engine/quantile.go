@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/membudget"
 )
 
 // quantileAccumulator is the accumulator of quantile_over_time. It keeps all samples, so that quantiles are exact,
@@ -15,12 +16,14 @@ type quantileAccumulator struct {
 	sampleAccumulator
 	q       float64
 	buckets *buckets
+	// memory lends the memory for sliding windows; nil has no bound.
+	memory *membudget.Account
 	// sketches are by bucket; nil while samples are kept.
 	sketches map[int]sketch
 }
 
-func newQuantileAccumulator(q float64, b *buckets) *quantileAccumulator {
-	return &quantileAccumulator{sampleAccumulator: sampleAccumulator{value: quantileOf(q)}, q: q, buckets: b}
+func newQuantileAccumulator(q float64, b *buckets, memory *membudget.Account) *quantileAccumulator {
+	return &quantileAccumulator{sampleAccumulator: sampleAccumulator{value: quantileOf(q)}, q: q, buckets: b, memory: memory}
 }
 
 func (s *quantileAccumulator) add(j int, ts int64, v float64) int64 {
@@ -75,7 +78,9 @@ func (s *quantileAccumulator) merge(cpu *cpupool.Slot, other accumulator) int64 
 
 func (s *quantileAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) {
 	if s.sketches == nil {
-		s.sampleAccumulator.evaluate(cpu, b, out, has)
+		if !s.slide(cpu, b, out, has) {
+			s.sampleAccumulator.evaluate(cpu, b, out, has)
+		}
 		return
 	}
 	for k := range b.from {

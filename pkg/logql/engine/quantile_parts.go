@@ -84,7 +84,7 @@ func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Mat
 
 	agg := req.Expr.(*syntax.RangeAggregation)
 	b := newBuckets(s, agg.Range, agg.Offset)
-	all, c := sampleAccumulator{value: quantileOf(*agg.Param)}, newMatrix(s.n).newColumn(labels.EmptyLabels())
+	all, c := newQuantileAccumulator(*agg.Param, b, lim.Memory), newMatrix(s.n).newColumn(labels.EmptyLabels())
 	out := make(Matrix, 0, len(groups))
 	for _, group := range groups {
 		if err := ctx.Err(); err != nil {
@@ -92,6 +92,9 @@ func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Mat
 		}
 		all.samples = all.samples[:0]
 		for _, series := range group {
+			if !cpu.Work(costOfSeries(len(series.Points))) {
+				return nil, cpu.Err()
+			}
 			for _, point := range series.Points {
 				j := int(point.T)
 				if !b.wanted(j) {

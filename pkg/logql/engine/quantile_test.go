@@ -52,7 +52,7 @@ func TestSketch(t *testing.T) {
 func TestQuantileStoreShrinks(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	b := newBuckets(steps{start: 1000, step: 50, n: 20}, 200*time.Nanosecond, 0)
-	exact, early, late := newQuantileAccumulator(0.9, b), newQuantileAccumulator(0.9, b), newQuantileAccumulator(0.9, b)
+	exact, early, late := newQuantileAccumulator(0.9, b, nil), newQuantileAccumulator(0.9, b, nil), newQuantileAccumulator(0.9, b, nil)
 	early.shrink()
 	first, last := b.span()
 	bytes := int64(0)

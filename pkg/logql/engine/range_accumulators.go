@@ -49,7 +49,7 @@ func useSums(p *rangePlan) {
 
 func useQuantile(p *rangePlan) {
 	q := *p.agg.Param
-	p.newAccumulator = func(b *buckets) accumulator { return newQuantileAccumulator(q, b) }
+	p.newAccumulator = func(b *buckets) accumulator { return newQuantileAccumulator(q, b, p.exact.memory) }
 }
 
 func useDistinct(p *rangePlan) {
