@@ -29,7 +29,9 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 	if s.fields = blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.pins, q.builds); s.fields == nil {
 		return nil
 	}
-	return &columnFilter{w: newWorker(ctx, s), bound: bindings[*binding]{}}
+	w := newWorker(ctx, s)
+	w.slot = q.cpu // The filter runs on the goroutine of the query, which must not wait for a second slot.
+	return &columnFilter{w: w, bound: bindings[*binding]{}}
 }
 
 // source returns the source of the filter's columns. f may be nil.
@@ -47,7 +49,9 @@ func (s entrySet) has(i int) bool { return s == nil || s[i/64]>>(i%64)&1 != 0 }
 
 // kept returns the entries of a block that may pass. ok is false if its columns cannot be used.
 func (f *columnFilter) kept(st *stream, a *blockplan.Step) (kept entrySet, ok bool) {
-	defer f.w.slot.Release()
+	if f.w.slot.Acquire() != nil {
+		return nil, false
+	}
 	b := f.bound.get(st, func() *binding { return &binding{stream: st} })
 	r := &f.w.columns
 	kept = make(entrySet, (a.Described.Entries+63)/64)

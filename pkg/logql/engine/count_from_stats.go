@@ -21,6 +21,9 @@ func (s *scan) count(ctx context.Context, w *worker, streams []*stream) ([]*stre
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+		if !w.slot.Work(len(st.chunks) * chunkCost) {
+			return nil, w.slot.Err()
+		}
 		if counts {
 			s.countStream(w, st)
 		} else if s.planner.MaySummarize(st.labels) {

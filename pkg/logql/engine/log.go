@@ -253,7 +253,6 @@ func (r *logRun) reaching(streams []*stream) (n int64) {
 
 // run dispatches work until the result is complete. It returns when all goroutines have ended.
 func (r *logRun) run(ctx context.Context) error {
-	r.q.cpu.Release()
 	var failed error
 	for {
 		if failed == nil {
@@ -267,6 +266,7 @@ func (r *logRun) run(ctx context.Context) error {
 		if len(r.opening)+len(r.reading) == 0 {
 			return failed
 		}
+		r.q.cpu.Release()
 		o, ok := r.await()
 		if !ok {
 			continue
@@ -281,8 +281,8 @@ func (r *logRun) run(ctx context.Context) error {
 // dispatch starts goroutines for the best items as long as there is room.
 func (r *logRun) dispatch(ctx context.Context) error {
 	for len(r.opening) < r.width() && r.chunks.Len() > 0 && !r.collector.settled(r.edge()) && r.wanted(r.chunks.edge()) {
-		if err := ctx.Err(); err != nil {
-			return err
+		if !r.q.cpu.Work(chunkCost) {
+			return r.q.cpu.Err()
 		}
 		if !r.mayOpen() {
 			break

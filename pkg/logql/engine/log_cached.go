@@ -69,9 +69,13 @@ func (r *logRun) takeCached() (blocks []cachedBlock) {
 	if r.q.blocks.Empty() {
 		return nil
 	}
+	defer r.q.cpu.Release()
 	r.cache.served = map[*blockplan.Chunk]blockcache.Chunk{}
 	left := r.chunks.items[:0]
 	for i := range r.chunks.items {
+		if !r.q.cpu.Work(chunkCost) {
+			break
+		}
 		item := &r.chunks.items[i]
 		found := r.lookUp(item)
 		if len(found.Blocks) == 0 {

@@ -69,7 +69,6 @@ func (s *scan) selectStreams(ctx context.Context) ([]*stream, error) {
 
 // run reads all that the plan needs and returns the series of all workers.
 func (s *scan) run(ctx context.Context) (*seriesSet, error) {
-	s.q.cpu.Release()
 	streams, err := s.selectStreams(ctx)
 	if err != nil {
 		return nil, err
@@ -100,6 +99,7 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 
 // read reads the chunks of streams and returns the series of all workers.
 func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) {
+	s.q.cpu.Release()
 	g, ctx := errgroup.WithContext(ctx)
 	feed := newFeed(ctx, s, g, streams)
 	defer feed.close()

@@ -28,6 +28,9 @@ const (
 	chunkBytes  = int64(unsafe.Sizeof(blockplan.Chunk{}))
 )
 
+// chunkCost is what cpupool.Slot.Work is told for a look at the skip index of a chunk.
+const chunkCost = 1 << 10
+
 // selectStreams selects streams from the Queryable and drops chunks that hold the same entries as another one or that
 // keep rejects by their bounds. wholeBlocks is logql.Selection.WholeBlocks.
 func (q *query) selectStreams(
@@ -38,6 +41,7 @@ func (q *query) selectStreams(
 		// Loki's counts of the lines of other streams are no logs.
 		matchers = append(slices.Clip(matchers), labels.MustNewMatcher(labels.MatchEqual, model.AggregatedMetricLabel, ""))
 	}
+	q.cpu.Release()
 	found, err := q.src.Select(ctx, logql.Selection{
 		Matchers: matchers, Interval: span, ShardIndex: q.common.ShardIndex, ShardCount: q.common.ShardCount,
 		Stages: q.common.Levels.StagesForSource(query.Stages), WholeBlocks: wholeBlocks, Share: q.common.Share,
@@ -77,10 +81,14 @@ func (q *query) selectStreams(
 func (q *query) exclude(
 	ctx context.Context, streams []*stream, pipe *pipeline.Pipeline, planner *blockplan.Planner,
 ) ([]*stream, error) {
+	defer q.cpu.Release()
 	left := streams[:0]
 	for _, st := range streams {
 		if err := ctx.Err(); err != nil {
 			return nil, err
+		}
+		if !q.cpu.Work(len(st.chunks) * chunkCost) {
+			return nil, q.cpu.Err()
 		}
 		if pipe.Refuses(st.labels) {
 			continue
