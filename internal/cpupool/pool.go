@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"logstore/internal/lru"
 )
 
 const (
@@ -16,6 +18,8 @@ const (
 	reservedShare = 8
 	// overdueAfter is how long goroutines wait while no slot changes hands, before the pool takes all slots back.
 	overdueAfter = 20 * turn
+	// maxTotals bounds the IDs whose time is remembered, since nothing tells a peer that an export has ended.
+	maxTotals = 1024
 )
 
 // Pool has the slots of a process. It is safe for concurrent use. A nil Pool bounds nothing.
@@ -41,10 +45,14 @@ type Pool struct {
 	inOrder bool
 	// overdue calls takeBack. It runs while goroutines wait, and each granted slot starts it anew.
 	overdue *time.Timer
+	// totals has query.total by the IDs of EnterPart.
+	totals *lru.Cache[uint64, *time.Duration]
 }
 
 // New returns a pool with a slot for each processor.
-func New(processors int) *Pool { return &Pool{slots: max(1, processors), created: time.Now()} }
+func New(processors int) *Pool {
+	return &Pool{slots: max(1, processors), created: time.Now(), totals: lru.New[uint64, *time.Duration](maxTotals)}
+}
 
 // Reserve withholds slots from queries for the next seconds. It is called for each push, and does not block.
 func (p *Pool) Reserve() { p.reservedUntil.Store(int64(time.Since(p.created) + reserveFor)) }
@@ -63,7 +71,8 @@ func (p *Pool) Size() int {
 func (p *Pool) nextLocked() int {
 	next, paused := -1, p.pausedLocked()
 	for i, s := range p.waiting {
-		goesFirst := next < 0 || !p.inOrder && s.query.whole.total < p.waiting[next].query.whole.total
+		passes := next >= 0 && !p.inOrder && *s.query.total < *p.waiting[next].query.total
+		goesFirst := next < 0 || passes
 		if goesFirst && !s.query.inBackground() && !slices.Contains(paused, s.query) {
 			next = i
 		}
@@ -123,8 +132,6 @@ func (p *Pool) takeBack() {
 type query struct {
 	pool *Pool
 	ctx  context.Context
-	// whole is the query of which this one is a part, or else the query itself.
-	whole *query
 	// owner may be nil.
 	owner *Owner
 	// number is larger for a younger query.
@@ -134,8 +141,8 @@ type query struct {
 	// memory of pausedLocked.
 	used time.Duration
 	rank int
-	// total is used, with that of all parts. It is set only for a whole query.
-	total time.Duration
+	// total is how long all parts of the same work have held slots (EnterPart), and else points to used.
+	total *time.Duration
 	// lastTurn is how long the query has computed in its latest turn.
 	lastTurn time.Duration
 	// kept stands among the holders for a slot that is kept for the query, until keeping fires (turns.go).
@@ -146,20 +153,36 @@ type query struct {
 type queryKey struct{}
 
 // Enter returns a context with the account of a new query, for NewSlot.
-//
-// If the context has an account already, the new query is a part of that one, as a page is of an export. It queues with
-// the time of all parts. But only its own time makes it pause: a part has a timeout, and the whole may take hours.
 func (p *Pool) Enter(ctx context.Context) context.Context {
 	if p == nil {
 		return ctx
 	}
 	owner, _ := ctx.Value(ownerKey{}).(*Owner)
 	q := &query{pool: p, ctx: ctx, owner: owner, number: p.entered.Add(1)}
-	q.whole = q
+	q.total = &q.used
 	if outer, ok := ctx.Value(queryKey{}).(*query); ok && outer.pool == p {
-		q.whole = outer.whole
+		q.total = outer.total
 	}
 	return context.WithValue(ctx, queryKey{}, q)
+}
+
+// EnterPart is Enter for a part of the work with an ID, such as a page of an export. Queries that are entered in the
+// returned context are parts, too. A part queues with the time of all parts. But only its own time makes it pause: a
+// part has a timeout, and the whole may take hours.
+func (p *Pool) EnterPart(ctx context.Context, id uint64) context.Context {
+	if p == nil {
+		return ctx
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	total, known := p.totals.Get(id)
+	if !known {
+		total = new(time.Duration)
+		p.totals.Put(id, total, 1)
+	}
+	ctx = p.Enter(ctx)
+	ctx.Value(queryKey{}).(*query).total = total
+	return ctx
 }
 
 // acquire waits until the slot is held, or until its context ends.
@@ -208,7 +231,7 @@ func (p *Pool) freeLocked(s *Slot) {
 	p.holders = slices.DeleteFunc(p.holders, func(holder *Slot) bool { return holder == s })
 	took := time.Since(s.heldSince)
 	s.query.used += took
-	s.query.whole.total += took
+	*s.query.total += took
 	s.turn.computed += took
 	s.query.lastTurn = s.turn.computed
 	if owner := s.query.owner; owner != nil {

@@ -257,6 +257,10 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	}
 	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))
 	defer leave()
+	lines, _ := sub.query.(engine.LogRequest)
+	if lines.ExportID != 0 {
+		ctx = q.deps.Pool.EnterPart(ctx, lines.ExportID)
+	}
 	ctx, addTraffic := countTraffic(ctx)
 	selectors, read := sub.reads()
 	if ctx, err = q.deps.Surveys.Adopt(q.withMemory(ctx, ids, selectors, read), sub.surveys); err != nil {
@@ -284,7 +288,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	}
 	q.metrics.subqueries.WithLabelValues("served").Inc()
 	a.result.Stats = r.stats
-	if lines, _ := sub.query.(engine.LogRequest); lines.ExportID != 0 {
+	if lines.ExportID != 0 {
 		a.result.Stats.BytesCountedBefore = r.stats.BytesProcessed - r.engine.Budget.BytesRead()
 	}
 	addTraffic(&a.result.Stats)

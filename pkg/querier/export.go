@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/internal/trace"
 	"logstore/pkg/cluster/completeness"
@@ -98,7 +99,7 @@ func (q *Querier) Export(
 	}, start)
 	defer done()
 	inner, span := trace.Start(inner, "export")
-	inner = q.deps.Pool.Enter(inner) // Otherwise each page would pass other queries as a new, short one.
+	inner = q.deps.Pool.EnterPart(inner, req.ExportID) // Otherwise each page would queue as a new, short query.
 	e := &export{
 		q:       q,
 		ids:     ids,
@@ -131,7 +132,10 @@ func (e *export) turnPage(ctx context.Context, send func(context.Context, *Expor
 		return e.adaptTo(ctx, err)
 	}
 	streams, _ := res.Value.(engine.Streams)
-	entries := inOrder(streams, p.Direction)
+	var entries []ExportEntry
+	if err := e.q.compute(ctx, func(cpu *cpupool.Slot) { entries = inOrder(cpu, streams, p.Direction) }); err != nil {
+		return err
+	}
 	e.size.learn(&p, entries, pageBytes(streams), e.q.now().Sub(began))
 
 	page := &ExportPage{Entries: e.advance(&p, entries), Warnings: e.newWarnings(res.Warnings), Reached: e.rest.Start}
@@ -273,12 +277,15 @@ func (e *export) newWarnings(warnings []string) []string {
 }
 
 // inOrder returns the entries of a result with origins in the order of its query.
-func inOrder(streams engine.Streams, d model.Direction) []ExportEntry {
+func inOrder(cpu *cpupool.Slot, streams engine.Streams, d model.Direction) []ExportEntry {
 	n, _ := countEntries(streams)
 	// The entries of one run are in order by their ranks, which leaves the sort nothing to do.
 	entries := make([]ExportEntry, n)
 	var others []ExportEntry
 	for i := range streams {
+		if !cpu.Work(len(streams[i].Entries) * itemCost) {
+			return nil
+		}
 		for k := range streams[i].Entries {
 			e := ExportEntry{LogEntry: &streams[i].Entries[k], Labels: streams[i].Labels}
 			if rank := uint(e.Origin.Rank); rank < uint(n) && entries[rank].LogEntry == nil {
@@ -290,7 +297,7 @@ func inOrder(streams engine.Streams, d model.Direction) []ExportEntry {
 	}
 	entries = slices.DeleteFunc(entries, func(e ExportEntry) bool { return e.LogEntry == nil })
 	entries = append(entries, others...)
-	slices.SortFunc(entries, func(a, b ExportEntry) int { return a.Compare(b.LogEntry, d) })
+	slices.SortFunc(entries, cpupool.Comparing(cpu, n, func(a, b ExportEntry) int { return a.Compare(b.LogEntry, d) }))
 	for i := 1; i < n; i++ {
 		if entries[i].Timestamp == entries[i-1].Timestamp {
 			entries[i].Tied, entries[i-1].Tied = true, true

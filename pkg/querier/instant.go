@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -153,7 +154,8 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 			found = append(found, e.series)
 		}
 	}
-	joined, err := w.join(ctx, w.subexpr, w.fold(found))
+	var joined engine.Matrix
+	err := w.q.compute(ctx, func(cpu *cpupool.Slot) { joined = w.subexpr.Join(cpu, w.fold(found)) })
 	return joined, warned, err
 }
 

@@ -3,6 +3,7 @@ package querier
 import (
 	"slices"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -90,7 +91,10 @@ func (l *logRun) result() (engine.Result, error) {
 			l.openDays()
 		}
 	}
-	streams := joinLogs(l.parts)
+	var streams engine.Streams
+	if err := l.q.compute(l.ctx, func(cpu *cpupool.Slot) { streams = joinLogs(cpu, l.parts) }); err != nil {
+		return engine.Result{}, err
+	}
 	return engine.Result{Value: streams, Warnings: warnings}, nil
 }
 

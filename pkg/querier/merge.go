@@ -2,14 +2,27 @@ package querier
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"sort"
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
 )
+
+// itemCost is what cpupool.Slot.Work is told for an entry or for the labels of a series, and pointCost for a point.
+const itemCost, pointCost = 128, 16
+
+// compute runs work between the runs of the engine, in turns with other queries. After an error the work is incomplete.
+func (q *Querier) compute(ctx context.Context, work func(cpu *cpupool.Slot)) error {
+	cpu := cpupool.NewSlot(q.deps.Pool.Enter(ctx))
+	defer cpu.Release()
+	work(cpu)
+	return cpu.Err()
+}
 
 // matrixPart is the series of a metric query for a stretch of its steps. The series must not be changed: others may
 // share them.
@@ -19,7 +32,7 @@ type matrixPart struct {
 }
 
 // joinMatrix joins parts that do not overlap.
-func joinMatrix(parts []matrixPart) engine.Matrix {
+func joinMatrix(cpu *cpupool.Slot, parts []matrixPart) engine.Matrix {
 	if len(parts) == 1 {
 		return parts[0].series
 	}
@@ -30,6 +43,9 @@ func joinMatrix(parts []matrixPart) engine.Matrix {
 	var sizes []int
 	for i := range parts {
 		for _, in := range parts[i].series {
+			if !cpu.Work(itemCost) {
+				return nil
+			}
 			n, known := numbers.Of(in.Labels)
 			if !known {
 				out, sizes = append(out, engine.Series{Labels: in.Labels}), append(sizes, 0)
@@ -39,12 +55,16 @@ func joinMatrix(parts []matrixPart) engine.Matrix {
 	}
 	for i := range parts {
 		for _, in := range parts[i].series {
+			if !cpu.Work(itemCost + len(in.Points)*pointCost) {
+				return nil
+			}
 			n, _ := numbers.Of(in.Labels)
 			out[n].Points = append(slices.Grow(out[n].Points, sizes[n]), in.Points...)
 			sizes[n] -= len(in.Points)
 		}
 	}
-	slices.SortFunc(out, func(a, b engine.Series) int { return labels.Compare(a.Labels, b.Labels) })
+	byLabels := func(a, b engine.Series) int { return labels.Compare(a.Labels, b.Labels) }
+	slices.SortFunc(out, cpupool.Comparing(cpu, len(out), byLabels))
 	return out
 }
 
@@ -77,17 +97,20 @@ func matrixBytes(m engine.Matrix) int64 {
 }
 
 // joinLogs appends the entries of later parts, which come behind those of earlier ones in the query's direction.
-func joinLogs(parts []engine.Streams) engine.Streams {
+func joinLogs(cpu *cpupool.Slot, parts []engine.Streams) engine.Streams {
 	if len(parts) == 1 {
 		return parts[0]
 	}
 	var out streamSet
 	for _, part := range parts {
 		for i := range part {
+			if !cpu.Work(len(part[i].Entries) * itemCost) {
+				return nil
+			}
 			out.add(part[i].Labels, part[i].Entries...)
 		}
 	}
-	return out.sorted()
+	return out.sorted(cpu)
 }
 
 // streamSet gathers entries by the labels of their streams.
@@ -104,8 +127,9 @@ func (s *streamSet) add(l labels.Labels, entries ...engine.LogEntry) {
 	s.streams[n].Entries = append(s.streams[n].Entries, entries...)
 }
 
-func (s *streamSet) sorted() engine.Streams {
-	slices.SortFunc(s.streams, func(a, b engine.LogStream) int { return labels.Compare(a.Labels, b.Labels) })
+func (s *streamSet) sorted(cpu *cpupool.Slot) engine.Streams {
+	byLabels := func(a, b engine.LogStream) int { return labels.Compare(a.Labels, b.Labels) }
+	slices.SortFunc(s.streams, cpupool.Comparing(cpu, len(s.streams), byLabels))
 	return append(engine.Streams{}, s.streams...)
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -127,7 +128,10 @@ func (m *rangeRun) result() (engine.Result, error) {
 		}
 		m.parts = append(m.parts, matrixPart{first: m.grid.at(run.from), last: m.grid.at(run.to - 1), series: run.series})
 	}
-	joined := joinMatrix(m.parts)
+	var joined engine.Matrix
+	if err := m.q.compute(m.ctx, func(cpu *cpupool.Slot) { joined = joinMatrix(cpu, m.parts) }); err != nil {
+		return engine.Result{}, err
+	}
 	if limit := m.engine.MaxSeries; limit > 0 && len(joined) > limit {
 		if !m.engine.PartialSeries {
 			return engine.Result{}, engine.SeriesError(limit)

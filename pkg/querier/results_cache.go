@@ -318,7 +318,7 @@ func (k *resultsCache) joinExtents(list []extent) []extent {
 			for _, p := range list[i:j] {
 				parts = append(parts, matrixPart{first: p.first, last: p.last, series: p.series})
 			}
-			e = k.derive(e.first, list[j-1].last, joinMatrix(parts), list[i:j]...)
+			e = k.derive(e.first, list[j-1].last, joinMatrix(nil, parts), list[i:j]...)
 		}
 		out = append(out, e)
 		i = j

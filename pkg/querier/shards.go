@@ -149,8 +149,8 @@ func (r *request) joinParts(
 	if err != nil {
 		return joinedParts{}, err
 	}
-	series, err := r.join(ctx, l, parts)
-	if err != nil {
+	var series engine.Matrix
+	if err := r.q.compute(ctx, func(cpu *cpupool.Slot) { series = l.Join(cpu, parts) }); err != nil {
 		return joinedParts{}, err
 	}
 	allNames := engine.JoinNames(names)
@@ -161,14 +161,6 @@ func (r *request) joinParts(
 		names:     allNames,
 		bytesRead: bytesRead.Load(),
 	}, nil
-}
-
-// join combines the results of the parts of a subexpression, taking turns with other queries.
-func (r *request) join(ctx context.Context, l *engine.Subexpr, parts []engine.Matrix) (engine.Matrix, error) {
-	cpu := cpupool.NewSlot(r.q.deps.Pool.Enter(ctx))
-	defer cpu.Release()
-	joined := l.Join(cpu, parts)
-	return joined, cpu.Err()
 }
 
 // seriesOf returns the series of a metric result.
@@ -223,7 +215,9 @@ func (r *request) execShardedLogs(ctx context.Context, p engine.LogRequest, time
 	if err != nil {
 		return engine.Result{}, err
 	}
-	return joinShards(results, &p), nil
+	var joined engine.Result
+	err = r.q.compute(ctx, func(cpu *cpupool.Slot) { joined = joinShards(cpu, results, &p) })
+	return joined, err
 }
 
 // shardEntry is an entry of some shard's result.
@@ -234,7 +228,7 @@ type shardEntry struct {
 
 // joinShards puts the lines of shards in order and keeps as many as are wanted, just those that a query of all streams
 // had kept.
-func joinShards(results []engine.Result, p *engine.LogRequest) engine.Result {
+func joinShards(cpu *cpupool.Slot, results []engine.Result, p *engine.LogRequest) engine.Result {
 	var out engine.Result
 	var all []shardEntry
 	for i := range results {
@@ -246,18 +240,22 @@ func joinShards(results []engine.Result, p *engine.LogRequest) engine.Result {
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b shardEntry) int { return a.Compare(b.LogEntry, p.Direction) })
+	byTime := func(a, b shardEntry) int { return a.Compare(b.LogEntry, p.Direction) }
+	slices.SortFunc(all, cpupool.Comparing(cpu, len(all), byTime))
 	if p.Limit > 0 && len(all) > p.Limit {
 		all = all[:p.Limit]
 	}
 	var streams streamSet
 	for _, e := range all {
+		if !cpu.Work(itemCost) {
+			break
+		}
 		entry := *e.LogEntry
 		if !p.Origins {
 			entry.Origin = engine.Origin{}
 		}
 		streams.add(e.labels, entry)
 	}
-	out.Value = streams.sorted()
+	out.Value = streams.sorted(cpu)
 	return out
 }
