@@ -101,3 +101,17 @@ func (s *Slot) Release() {
 		s.query.pool.release(s)
 	}
 }
+
+// Without runs wait, such as a write to the network, without the slot, and then acquires the slot if it was held.
+// Unlike Release, it does not let the work begin anew, so many short steps between waits need a slot, too.
+func (s *Slot) Without(wait func()) {
+	if s == nil || !s.held {
+		wait()
+		return
+	}
+	s.Release()
+	wait()
+	if s.err = s.Acquire(); s.err != nil {
+		s.cost = checkEvery
+	}
+}

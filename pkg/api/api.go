@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/diskbudget"
 	"logstore/internal/membudget"
 	"logstore/internal/server"
@@ -127,6 +128,8 @@ type Deps struct {
 	Limits      *limits.Overrides
 	// Memory is the memory budget of all requests; nil is unlimited.
 	Memory *membudget.Budget
+	// Pool has the processors on which large answers are encoded; nil is unlimited.
+	Pool *cpupool.Pool
 	// Flush starts flushing everything in memory and returns at once. wait waits for the outcome.
 	Flush func() (wait func(context.Context) error)
 	// Ready returns nil when pushes and queries are served, otherwise the reason.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/jsonscan"
 	"logstore/pkg/logql/engine"
 )
@@ -41,6 +42,9 @@ type encoder struct {
 	w   http.ResponseWriter
 	buf []byte
 	err error
+	// cpu may be nil. Whoever sets it releases it. Only a failed write ends the encoding, not the end of the context:
+	// the status has been sent, so a client that still reads gets a whole answer.
+	cpu *cpupool.Slot
 	// reads says what is added to the categorized labels of each entry.
 	reads readings
 }
@@ -50,7 +54,8 @@ var encoders = sync.Pool{New: func() any { return &encoder{buf: make([]byte, 0, 
 
 // release returns the encoder to the pool, unless a long line made its buffer large.
 func (e *encoder) release() {
-	e.w, e.buf = nil, e.buf[:0]
+	e.cpu.Release()
+	e.w, e.cpu, e.buf = nil, nil, e.buf[:0]
 	e.reads = readings{}
 	if cap(e.buf) <= 2*flushAt {
 		encoders.Put(e)
@@ -59,11 +64,19 @@ func (e *encoder) release() {
 
 func (e *encoder) flushIfFull() {
 	if e.w != nil && len(e.buf) >= flushAt {
-		e.flush()
+		encoded := len(e.buf)
+		e.cpu.Without(e.write)
+		e.cpu.Work(encoded)
 	}
 }
 
+// flush writes the rest of an answer or of a page.
 func (e *encoder) flush() {
+	e.cpu.Release()
+	e.write()
+}
+
+func (e *encoder) write() {
 	if e.err == nil && len(e.buf) > 0 {
 		_, e.err = e.w.Write(e.buf)
 	}
@@ -103,11 +116,18 @@ func (e *encoder) strings(list []string) {
 	e.raw(`]`)
 }
 
+// slotOf returns the slot with which the answer to a request is encoded.
+func (a *API) slotOf(r *http.Request) *cpupool.Slot {
+	return cpupool.NewSlot(a.deps.Pool.Enter(r.Context()))
+}
+
 // writeResult streams the answer of a query.
-func writeResult(w http.ResponseWriter, res engine.Result, flags []string, categorize bool, explained any) error {
+func writeResult(
+	cpu *cpupool.Slot, w http.ResponseWriter, res engine.Result, flags []string, categorize bool, explained any,
+) error {
 	w.Header().Set("Content-Type", jsonType)
 	e := encoders.Get().(*encoder)
-	e.w, e.err = w, nil
+	e.w, e.cpu, e.err = w, cpu, nil
 	defer e.release()
 	e.raw(`{"status":"success",`)
 	if len(res.Warnings) > 0 {

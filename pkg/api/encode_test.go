@@ -19,7 +19,7 @@ import (
 func encoded(t *testing.T, v engine.Value, flags []string) map[string]any {
 	t.Helper()
 	w := httptest.NewRecorder()
-	require.NoError(t, writeResult(w, engine.Result{Value: v, Warnings: []string{"w"}}, flags, len(flags) > 0, nil))
+	require.NoError(t, writeResult(nil, w, engine.Result{Value: v, Warnings: []string{"w"}}, flags, len(flags) > 0, nil))
 	require.Equal(t, "application/json; charset=UTF-8", w.Header().Get("Content-Type"))
 	require.NotContains(t, w.Body.String(), "\n")
 	var out map[string]any
@@ -72,7 +72,7 @@ func TestSmallAnswersAreCheap(t *testing.T) {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	for range answers {
-		require.NoError(t, writeResult(httptest.NewRecorder(), engine.Result{Value: engine.Scalar{}}, nil, false, nil))
+		require.NoError(t, writeResult(nil, httptest.NewRecorder(), engine.Result{Value: engine.Scalar{}}, nil, false, nil))
 	}
 	runtime.ReadMemStats(&after)
 	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(answers*flushAt*3/4)) // a pool drops some, under the race detector a quarter
@@ -103,7 +103,7 @@ func TestLargeAnswersStream(t *testing.T) {
 		w := &countingWriter{ResponseRecorder: httptest.NewRecorder()}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		require.NoError(t, writeResult(w, engine.Result{Value: value}, nil, false, nil))
+		require.NoError(t, writeResult(nil, w, engine.Result{Value: value}, nil, false, nil))
 		runtime.ReadMemStats(&after)
 		require.Greater(t, w.bytes, 10<<20)
 		require.Greater(t, w.writes, 100)
@@ -115,7 +115,7 @@ func TestLargeAnswersStream(t *testing.T) {
 // TestStatistics checks that each figure of a query is in the field that Grafana's query inspector reads.
 func TestStatistics(t *testing.T) {
 	w := httptest.NewRecorder()
-	require.NoError(t, writeResult(w, engine.Result{Value: engine.Streams{}, Stats: engine.Stats{
+	require.NoError(t, writeResult(nil, w, engine.Result{Value: engine.Streams{}, Stats: engine.Stats{
 		BytesProcessed: 4000, LinesProcessed: 200, PostFilterLines: 30, EntriesReturned: 10, MetadataBytesProcessed: 70, ChunksOpened: 9,
 		Subqueries: 6, Splits: 3, Shards: 2, QueueTime: 1500 * time.Millisecond, ExecTime: 2 * time.Second,
 		Chunks:  engine.FetchStats{FromCache: 5, FromBucket: 4, BytesFromCache: 500, BytesFromBucket: 400, Time: time.Millisecond},

@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/iolock"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
@@ -134,6 +135,9 @@ func (x *exportWriter) page(ctx context.Context, page *querier.ExportPage) error
 		x.string(warning)
 		x.raw("}\n")
 	}
+	x.cpu = cpupool.NewSlot(ctx)
+	defer x.cpu.Release()
+	_ = x.cpu.Acquire() // A page is no short work, but a part of a long one. A stopped export still ends its page.
 	for i := 0; i < len(page.Entries) && x.err == nil; i++ {
 		x.exportEntry(&page.Entries[i])
 		x.flushIfFull()

@@ -80,11 +80,12 @@ func (a *API) series(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	w.Header().Set("Content-Type", jsonType)
-	e := &encoder{w: w}
+	e := &encoder{w: w, cpu: a.slotOf(r)}
+	defer e.cpu.Release()
 	e.raw(`{"status":"success","data":[`)
-	for i, s := range series {
+	for i := 0; i < len(series) && e.err == nil; i++ {
 		e.comma(i)
-		e.labels(s)
+		e.labels(series[i])
 		e.flushIfFull()
 	}
 	e.raw(`]`)

@@ -27,7 +27,8 @@ func (a *API) legacyQuery(w http.ResponseWriter, r *http.Request) error {
 	}
 	streams, _ := res.Value.(engine.Streams)
 	w.Header().Set("Content-Type", jsonType)
-	e := &encoder{w: w}
+	e := &encoder{w: w, cpu: a.slotOf(r)}
+	defer e.cpu.Release()
 	e.raw(`{"streams":[`)
 	for i := 0; i < len(streams) && e.err == nil; i++ {
 		e.comma(i)

@@ -97,10 +97,10 @@ func (a *API) runQuery(w http.ResponseWriter, r *http.Request, p engine.Request)
 		return err
 	}
 	if !explain {
-		return writeResult(w, res, flags, categorize, nil)
+		return writeResult(a.slotOf(r), w, res, flags, categorize, nil)
 	}
 	run := func(p engine.Request) (engine.Result, error) { return a.deps.Querier.Query(r.Context(), p) }
-	return writeResult(w, res, flags, categorize, querier.Explain(p, &res.Stats, run))
+	return writeResult(a.slotOf(r), w, res, flags, categorize, querier.Explain(p, &res.Stats, run))
 }
 
 // explains reports whether the client requested an explanation of the execution.

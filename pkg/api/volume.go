@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"logstore/internal/bytesize"
+	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -72,7 +73,7 @@ func (a *API) volume(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return writeVolumes(w, volumes, []int64{end / 1e6}, warnings.List())
+	return writeVolumes(a.slotOf(r), w, volumes, []int64{end / 1e6}, warnings.List())
 }
 
 // volumeRange answers with a matrix, or a vector if there is one step or nothing. Steps end at multiples of their
@@ -95,7 +96,7 @@ func (a *API) volumeRange(w http.ResponseWriter, r *http.Request) error {
 	for at := nextMultiple(v.Interval.Start, v.Step); at < end; at += v.Step {
 		stamps = append(stamps, querier.VolumeTimestamp(at, v.Step, end))
 	}
-	return writeVolumes(w, volumes, stamps, warnings.List())
+	return writeVolumes(a.slotOf(r), w, volumes, stamps, warnings.List())
 }
 
 // nextMultiple returns the least multiple of step that is greater than t.
@@ -107,13 +108,13 @@ func nextMultiple(t, step int64) int64 {
 	return t - rest + step
 }
 
-func writeVolumes(w http.ResponseWriter, volumes []querier.Volume, stamps []int64, warnings []string) error {
+func writeVolumes(cpu *cpupool.Slot, w http.ResponseWriter, volumes []querier.Volume, stamps []int64, warnings []string) error {
 	if len(stamps) == 1 || len(volumes) == 0 {
 		vector := engine.Vector{}
 		for _, v := range volumes {
 			vector = append(vector, engine.Series{Labels: v.Labels, Points: []engine.Point{{T: stamps[0], V: float64(v.Total())}}})
 		}
-		return writeResult(w, engine.Result{Value: vector, Warnings: warnings}, nil, false, nil)
+		return writeResult(cpu, w, engine.Result{Value: vector, Warnings: warnings}, nil, false, nil)
 	}
 	matrix := engine.Matrix{}
 	for _, v := range volumes {
@@ -125,7 +126,7 @@ func writeVolumes(w http.ResponseWriter, volumes []querier.Volume, stamps []int6
 		}
 		matrix = append(matrix, s)
 	}
-	return writeResult(w, engine.Result{Value: matrix, Warnings: warnings}, nil, false, nil)
+	return writeResult(cpu, w, engine.Result{Value: matrix, Warnings: warnings}, nil, false, nil)
 }
 
 // shardBounds are the fingerprints of a shard.

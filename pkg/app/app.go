@@ -293,6 +293,7 @@ func (a *App) newAPI() error {
 		Usage:         a.newUsageReporter(),
 		Discards:      &a.discards,
 		Tailer:        a.tails,
+		Pool:          a.cpu,
 		PreviewDelete: a.querier.PreviewDelete,
 		Distributor:   pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
