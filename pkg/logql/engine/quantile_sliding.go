@@ -27,7 +27,8 @@ var (
 // slide evaluates overlapping windows. It returns false if each window has to be sorted by itself.
 func (s *quantileAccumulator) slide(cpu *cpupool.Slot, b *buckets, out []float64, has []bool) bool {
 	n := len(s.samples)
-	if !b.shared || n < minSlidingSamples || n > math.MaxInt32 || slidingQuantilesSwitch.Off() {
+	spansTwoSteps := len(b.from) > 2 && b.from[2] <= b.to[0] // With less overlap, many small sorts are faster.
+	if !spansTwoSteps || n < minSlidingSamples || n > math.MaxInt32 || slidingQuantilesSwitch.Off() {
 		return false
 	}
 	width := int(math.Sqrt(float64(n)))
@@ -142,7 +143,7 @@ func (w *slidingWindow) at(rank int) float64 {
 }
 
 // orderByValue returns the indexes of the samples by their values, NaN first, and as many indexes of scratch memory.
-// It is a radix sort: by comparisons, all samples would take longer than windows that overlap only a little.
+// It is a radix sort: by comparisons, all samples would take longer than windows of a few steps.
 func orderByValue(cpu *cpupool.Slot, samples []timed) (order, scratch []int32) {
 	order, scratch = make([]int32, len(samples)), make([]int32, len(samples))
 	var counts [8][256]int32
