@@ -141,7 +141,7 @@ type query struct {
 	// memory of pausedLocked.
 	used time.Duration
 	rank int
-	// total is how long all parts of the same work have held slots (EnterPart), and else points to used.
+	// total is how long all parts of the same work have held slots (EnterPart). Mostly it equals used.
 	total *time.Duration
 	// lastTurn is how long the query has computed in its latest turn.
 	lastTurn time.Duration
@@ -158,8 +158,7 @@ func (p *Pool) Enter(ctx context.Context) context.Context {
 		return ctx
 	}
 	owner, _ := ctx.Value(ownerKey{}).(*Owner)
-	q := &query{pool: p, ctx: ctx, owner: owner, number: p.entered.Add(1)}
-	q.total = &q.used
+	q := &query{pool: p, ctx: ctx, owner: owner, number: p.entered.Add(1), total: new(time.Duration)}
 	if outer, ok := ctx.Value(queryKey{}).(*query); ok && outer.pool == p {
 		q.total = outer.total
 	}

@@ -115,3 +115,19 @@ func TestNewPartOfLongQueryDoesNotPause(t *testing.T) {
 		}
 	})
 }
+
+// TestQueryBecomesLongByItsOwnTime computes for just less and just more than longAfter, alone and as a later part.
+func TestQueryBecomesLongByItsOwnTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, ctx := New(1), WithOwner(t.Context(), &Owner{})
+		for _, entered := range []context.Context{p.Enter(ctx), p.EnterPart(ctx, 1), p.EnterPart(ctx, 1)} {
+			s := NewSlot(entered)
+			for i, took := range []time.Duration{longAfter - turn, turn} {
+				require.NoError(t, s.Acquire())
+				time.Sleep(took)
+				s.Release()
+				require.Equal(t, i == 1, s.query.isLong())
+			}
+		}
+	})
+}
