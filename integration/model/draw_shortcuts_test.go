@@ -127,6 +127,9 @@ func (d *drawer) storedColumns() {
 	d.askInPages(tenants[0], shopPages...)
 	d.resentAfterUpgrade()
 	d.askEach(member, tenants[0], plainPanels)
+	sliding := "quantile_over_time(0.9, {source=`logfmt`} | logfmt | unwrap n [5m]) by (source)"
+	q = &Query{Kind: kindRange, Tenant: tenants[0], Window: shopWindow, Text: sliding, Step: time.Minute}
+	d.add(Op{Kind: opAsk, Members: member, Query: q, N: 2})
 }
 
 // columnsOnDemand asks the dashboard of a store that builds all columns on demand, and shards its queries.
