@@ -184,7 +184,7 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 		return Lines, Undescribed
 	}
 	if !p.metadataOnly && !p.usesColumns(s) {
-		return Lines, ColumnMissing
+		return Lines, p.needs.Columns.whyMissing()
 	}
 
 	oneSeries := p.metadataOnly && p.needs.OneSeries(stream, b.MetaBytes > 0)
@@ -217,7 +217,7 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 // findColumns gives a step the columns of the pipeline, or says why it cannot.
 func (p *Planner) findColumns(stream labels.Labels, s *Step) Reason {
 	if !p.usesColumns(s) {
-		return ColumnMissing
+		return p.needs.Columns.whyMissing()
 	}
 	wanted := func(name string) bool { return p.needs.Columns.wantsMetadata(s.Described, name) }
 	if b := s.Described; b.MetaBytes > 0 && !b.HasColumns(wanted) {

@@ -158,18 +158,24 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 			columnsUnused.Taken(1)
 			continue
 		}
-		if c.Formats {
-			return nil, Shape
-		}
 		if !sealed {
 			return nil, Undescribed
 		}
 		if found[i], ok = c.cache.Get(c.pins, &id, c.Columns[i].ID); !ok {
-			return nil, ColumnMissing
+			return nil, c.whyMissing()
 		}
 		columnsOnDemand.Taken(1)
 	}
 	return found, NoReason
+}
+
+// whyMissing returns the reason of a block that lacks a column. ColumnMissing promises that it will be built. c may be
+// nil.
+func (c *ColumnSource) whyMissing() Reason {
+	if c != nil && c.StoredOnly {
+		return Shape
+	}
+	return ColumnMissing
 }
 
 // readsLines reports whether the columns of a block leave some of its lines open.
@@ -220,7 +226,7 @@ func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (ta
 	if c == nil || !block.Compressed() || s.Reason == Masked {
 		return false
 	}
-	if c.Formats || s.Reason == Shape {
+	if c.StoredOnly || s.Reason == Shape {
 		return false
 	}
 	if c.scansTiny && block.IsCopy() && block.Size <= maxInPlace {

@@ -29,6 +29,9 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 	if s.fields = blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.pins, q.builds); s.fields == nil {
 		return nil
 	}
+	if s.fields.Formats {
+		return nil // Bloom filters rule out about the same blocks, and the printed fields mostly lack a column.
+	}
 	w := newWorker(ctx, s)
 	w.slot = q.cpu // The filter runs on the goroutine of the query, which must not wait for a second slot.
 	return &columnFilter{w: w, bound: bindings[*binding]{}}

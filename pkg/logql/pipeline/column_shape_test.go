@@ -27,9 +27,25 @@ func TestColumnShape(t *testing.T) {
 		`count_over_time({app="a"} | json [1m])`,
 		`count_over_time({app="a"} | json a, b, c, d, e, f, g [1m])`,
 		"sum(bytes_over_time({app=`a`} | json | line_format `{{.y}}` [1m]))",
+		`last_over_time({app="a"} | json | keep x | unwrap x [1m])`,
 		`sum without (x) (count_over_time({app="a"} | json [1m]))`,
 		`sum by (x) (bytes_over_time({app="a"} | unpack [1m]))`,
 	} {
 		require.Equal(t, noShape, buildSample(t, text).shape, text)
+	}
+}
+
+// TestSelectiveQueriesBuildNoColumns has queries that parse few of their lines, while a build would parse them all.
+func TestSelectiveQueriesBuildNoColumns(t *testing.T) {
+	for stages, builds := range map[string]bool{
+		"| regexp `(?P<x>.*) `":                       true,
+		"|= `502` | regexp `(?P<x>.*) ` | keep x":     false,
+		"| regexp `(?P<x>.*) ` | x=`/robots.txt`":     false,
+		"| json x, id | x=`/robots.txt`":              false,
+		"| json x | line_format `{{.x}}` != `robots`": false,
+		"|= `502`": true,
+	} {
+		c := buildSample(t, `count_over_time({app="a"} `+stages+` [1m])`).Columnar()
+		require.Equal(t, builds, c != nil && !c.StoredOnly, stages)
 	}
 }

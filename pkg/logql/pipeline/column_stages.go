@@ -31,7 +31,7 @@ const maxNamedFields = 6
 // templates are nil unless all of them are simple. Such a template fails only by its length, which Columnar.Covers
 // rules out for each block. So it is left out if nothing reads its line, even if the query reads errors.
 func (p *Pipeline) columnStages() (stages []syntax.Stage, templates [][]templatefunc.Segment) {
-	if formatColumnsSwitch.Off() {
+	if p.ordered || formatColumnsSwitch.Off() {
 		return p.written, nil
 	}
 	printsError := func(seg templatefunc.Segment) bool { return isErrorLabel(seg.Label) }
@@ -84,10 +84,24 @@ func (c *Columnar) Covers(stream labels.Labels, b *skipindex.Block) bool {
 		}
 		blocksWithFormat.Taken(1)
 	}
-	if !c.from.grouped && slices.ContainsFunc(c.sources, parses) {
+	if c.byNamedLabels() {
 		blocksByNamedLabels.Taken(1)
 	}
 	return true
+}
+
+// buildsInVain reports whether columns on demand may cost more than they save. A printed field without a stored column
+// is mostly a message, whose column is too large to keep. And a build parses all lines, of which a filter may leave the
+// query very few. So only a grouped query without a stage that writes the line builds columns behind a filter.
+func (c *Columnar) buildsInVain() bool {
+	p := c.from
+	filtered := p.FiltersLines() || p.Searches() || len(p.guards) > 0
+	return c.Formats || (filtered && (c.byNamedLabels() || len(c.hints.stages) < len(p.written)))
+}
+
+// byNamedLabels reports whether the parsers or a keep name the fields, in place of a grouping.
+func (c *Columnar) byNamedLabels() bool {
+	return !c.from.grouped && slices.ContainsFunc(c.sources, parses)
 }
 
 // needsSuffixed reports whether the label matters that a field fills if the stream or the metadata has its name.

@@ -29,9 +29,9 @@ type Columnar struct {
 	Unwrapped int
 	// Unique is the column of the unique label of BuildIdentifiedBy, if it is folded; else -1.
 	Unique int
-	// Formats is set if a line_format reads the columns. None is built on demand then: a printed field without a stored
-	// column is mostly a message, whose column would be too large to keep.
-	Formats bool
+	// Formats is set if a line_format reads the columns, and StoredOnly if no column is to be built on demand.
+	Formats    bool
+	StoredOnly bool
 
 	from *Pipeline
 	over *Pipeline
@@ -126,8 +126,11 @@ func (p *Pipeline) Columnar() *Columnar {
 			return nil
 		}
 	}
-	neverStored := slices.ContainsFunc(c.Columns, func(spec ColumnSpec) bool { return spec.Parts() == 0 })
-	if len(c.Columns) == 0 || (c.Formats && neverStored) {
+	c.StoredOnly = c.buildsInVain()
+	neverStored := slices.ContainsFunc(c.Columns, func(spec ColumnSpec) bool {
+		return spec.Parts() == 0 && !spec.OfLineFilters() // A vocabulary may have the column of the line filters.
+	})
+	if len(c.Columns) == 0 || (c.StoredOnly && neverStored) {
 		return nil
 	}
 	for i := range c.Columns {
