@@ -61,7 +61,7 @@ func (p *Pool) pausedLocked() []*query {
 	var long []*query
 	for _, slots := range [][]*Slot{p.holders, p.waiting} {
 		for _, s := range slots {
-			if s.query.isLong() && !slices.Contains(long, s.query) {
+			if !s.unpaused && s.query.isLong() && !slices.Contains(long, s.query) {
 				long = append(long, s.query)
 			}
 		}

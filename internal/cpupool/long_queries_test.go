@@ -99,3 +99,21 @@ func TestBackgroundWorkYieldsToQueries(t *testing.T) {
 		require.Equal(t, []int{0, 1}, l.computing(), "the second query has ended")
 	})
 }
+
+// TestUnpausedSlotsFinishTheirQuery has a query that computes its result, reads, and computes again, while an older
+// query has the only place for long ones.
+func TestUnpausedSlotsFinishTheirQuery(t *testing.T) {
+	withLongLoad(t, 2, 1, func(t *testing.T, l *longLoad) {
+		l.start(&Owner{}, time.Hour)
+		ctx, cancel := context.WithTimeout(l.pool.Enter(WithOwner(l.ctx, &Owner{})), time.Minute)
+		defer cancel()
+		for _, slot := range []*Slot{NewUnpausedSlot(ctx), NewSlot(ctx), NewUnpausedSlot(ctx)} {
+			for range longAfter / turn {
+				require.NoError(t, slot.Acquire())
+				time.Sleep(turn)
+			}
+			slot.Release()
+		}
+		require.ErrorIs(t, NewSlot(ctx).Acquire(), context.DeadlineExceeded, "further reading pauses")
+	})
+}

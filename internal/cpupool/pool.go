@@ -73,7 +73,8 @@ func (p *Pool) nextLocked() int {
 	for i, s := range p.waiting {
 		passes := next >= 0 && !p.inOrder && *s.query.total < *p.waiting[next].query.total
 		goesFirst := next < 0 || passes
-		if goesFirst && !s.query.inBackground() && !slices.Contains(paused, s.query) {
+		mayCompute := s.unpaused || !slices.Contains(paused, s.query)
+		if goesFirst && mayCompute && !s.query.inBackground() {
 			next = i
 		}
 	}
@@ -141,7 +142,7 @@ type query struct {
 	// memory of pausedLocked.
 	used time.Duration
 	rank int
-	// total is how long all parts of the same work have held slots (EnterPart). Mostly it equals used.
+	// total is how long all parts of the same work have held slots (EnterPart), unpaused ones included.
 	total *time.Duration
 	// lastTurn is how long the query has computed in its latest turn.
 	lastTurn time.Duration
@@ -229,7 +230,9 @@ func (p *Pool) freeLocked(s *Slot) {
 	s.held = false
 	p.holders = slices.DeleteFunc(p.holders, func(holder *Slot) bool { return holder == s })
 	took := time.Since(s.heldSince)
-	s.query.used += took
+	if !s.unpaused {
+		s.query.used += took
+	}
 	*s.query.total += took
 	s.turn.computed += took
 	s.query.lastTurn = s.turn.computed

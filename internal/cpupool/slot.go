@@ -20,6 +20,8 @@ type Slot struct {
 	ctx  context.Context
 	// query is nil if the context has no account: then the slot never waits.
 	query *query
+	// unpaused is set by NewUnpausedSlot.
+	unpaused bool
 	// held is set while the goroutine has a slot. The slot counts only while epoch is the pool's epoch.
 	held      bool
 	epoch     int64
@@ -37,6 +39,14 @@ type Slot struct {
 func NewSlot(ctx context.Context) *Slot {
 	q, _ := ctx.Value(queryKey{}).(*query)
 	return &Slot{ctx: ctx, query: q}
+}
+
+// NewUnpausedSlot is NewSlot for the work before and after the blocks of a query are read. That work takes turns, but
+// neither makes a query long nor pauses with it: a query that has read its lines frees their memory only by ending.
+func NewUnpausedSlot(ctx context.Context) *Slot {
+	s := NewSlot(ctx)
+	s.unpaused = true
+	return s
 }
 
 // Work reports the cost of the next step, in bytes that the step looks at. At the end of a turn it calls Acquire, also

@@ -27,13 +27,13 @@ type turnState struct {
 // offerLocked ends the hold of a slot, and keeps the slot for its query if the turn goes on.
 func (p *Pool) offerLocked(s *Slot) {
 	counted := s.held && s.epoch == p.epoch.Load()
-	isFirst := s.query.used == 0 // Many queries need a slot only once.
+	isFirst := s.query.lastTurn == 0 // Many queries need a slot only once.
 	p.freeLocked(s)
 	if !counted || isFirst || !p.turnGoesOnLocked(s) {
 		return
 	}
 	q := s.query
-	q.kept = &Slot{query: q, turn: s.turn}
+	q.kept = &Slot{query: q, unpaused: s.unpaused, turn: s.turn}
 	p.holders = append(p.holders, q.kept)
 	if q.keeping != nil {
 		q.keeping.Reset(keepFor)

@@ -18,7 +18,7 @@ const itemCost, pointCost = 128, 16
 
 // compute runs work between the runs of the engine, in turns with other queries. After an error the work is incomplete.
 func (q *Querier) compute(ctx context.Context, work func(cpu *cpupool.Slot)) error {
-	cpu := cpupool.NewSlot(q.deps.Pool.Enter(ctx))
+	cpu := cpupool.NewUnpausedSlot(q.deps.Pool.Enter(ctx))
 	defer cpu.Release()
 	work(cpu)
 	return cpu.Err()

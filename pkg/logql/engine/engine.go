@@ -115,7 +115,7 @@ func (q *query) run(ctx context.Context, req Request) (_ Value, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	q.cpu = cpupool.NewSlot(ctx)
+	q.cpu = cpupool.NewUnpausedSlot(ctx)
 	defer func() {
 		q.cpu.Release()
 		err = cmp.Or(q.cpu.Err(), err)

@@ -70,7 +70,7 @@ func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Mat
 	if err != nil || s.n == 0 {
 		return nil, err
 	}
-	cpu := cpupool.NewSlot(ctx)
+	cpu := cpupool.NewUnpausedSlot(ctx)
 	defer cpu.Release()
 	var numbers LabelNumbers
 	var groups [][]Series

@@ -74,6 +74,7 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 		return nil, err
 	}
 	counted := newWorker(ctx, s)
+	counted.slot = s.q.cpu
 	if s.reportsNames {
 		s.names = namesOfStreams(streams)
 		counted.changed = s.names // This worker runs on the goroutine of the scan.
