@@ -119,11 +119,13 @@ func (m *manifest) isDue(staleness time.Duration, now time.Time) bool {
 	return monotime.Passed(written, m.next(staleness).Sub(written), now)
 }
 
-// readManifests returns the manifests of a bucket, oldest first.
-func readManifests(ctx context.Context, b objstore.Bucket) (manifests, error) {
+// readManifests returns the manifests of a bucket, oldest first. If tables are named, it skips those of other tables.
+func readManifests(ctx context.Context, b objstore.Bucket, tables ...string) (manifests, error) {
 	var keys []string
 	err := b.List(ctx, manifestPrefix, func(o objstore.ObjectInfo) error {
-		if manifestKey.MatchString(o.Key) && !foreign.IsFile(o.Key) {
+		inKey := func(table string) bool { return strings.Contains(o.Key, "-"+table) }
+		isWanted := len(tables) == 0 || slices.ContainsFunc(tables, inKey)
+		if isWanted && manifestKey.MatchString(o.Key) && !foreign.IsFile(o.Key) {
 			keys = append(keys, o.Key)
 		}
 		return nil
@@ -205,8 +207,9 @@ func (m *manifest) write(ctx context.Context, b objstore.Bucket) error {
 
 // Superseded returns the keys of the superseded and the revoked index files in a bucket. Only lookups that began before
 // may use them: they reference chunks of which lines were deleted. So a manifest that cannot be read is an error.
-func Superseded(ctx context.Context, b objstore.Bucket) (map[string]bool, error) {
-	ms, err := readManifests(ctx, b)
+// If tables are named, the result may lack the files of other tables.
+func Superseded(ctx context.Context, b objstore.Bucket, tables ...string) (map[string]bool, error) {
+	ms, err := readManifests(ctx, b, tables...)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,8 +28,8 @@ type Bucket struct {
 	Index []objstore.Bucket
 	// Chunks has the bucket of the chunks of each object_store.
 	Chunks map[string]store.ObjectStore
-	// Superseded returns the keys of superseded index files in a bucket; nil: there are none. Indexed skips them.
-	Superseded func(ctx context.Context, index objstore.Bucket) (map[string]bool, error)
+	// Superseded returns the keys of the superseded index files of tables; nil: there are none. ChunksOf skips them.
+	Superseded func(ctx context.Context, index objstore.Bucket, tables ...string) (map[string]bool, error)
 	// Marked calls fn with the chunks that have deletion marks in a bucket. It returns the keys of damaged objects,
 	// which may have listed more chunks. isNew is set for a chunk that the compactor was about to publish. nil: there are
 	// none.
@@ -39,20 +38,8 @@ type Bucket struct {
 	Deleted func(tenant string) []deletes.Applied
 	// Dir is a directory for temporary copies of index files.
 	Dir string
-}
-
-// Days bounds the work: numbers of days since 1970, both inclusive.
-type Days struct{ From, Through int64 }
-
-// AllDays has no bounds.
-var AllDays = Days{math.MinInt64, math.MaxInt64}
-
-// Contains reports whether a day is within the bounds.
-func (d Days) Contains(day int64) bool { return d.From <= day && day <= d.Through }
-
-// with returns the bounds, extended by the days of a chunk.
-func (d Days) with(c schema.ChunkName) Days {
-	return Days{min(d.From, schema.Day(c.From)), max(d.Through, schema.Day(c.Through))}
+	// PerTenantIndex is build_per_tenant_index, for the files that WithIndex writes.
+	PerTenantIndex bool
 }
 
 // Table is a day's index.
@@ -166,7 +153,7 @@ func (b *Bucket) List(ctx context.Context, days Days, progress func(n int64)) (*
 				return nil //nolint:nilerr // it is counted
 			}
 			progress(1)
-			if b.Periods[b.Periods.At(chunk.From)].ObjectStore == name && b.touches(chunk, days) {
+			if b.Periods[b.Periods.At(chunk.From)].ObjectStore == name && days.Touch(chunk.ChunkRef) {
 				l.Objects = append(l.Objects, Object{ChunkName: chunk, Size: info.Size, ModTime: info.ModTime})
 			}
 			return nil
@@ -232,11 +219,6 @@ func (b *Bucket) isIndex(key string) bool {
 		}
 	}
 	return false
-}
-
-// touches reports whether a chunk is indexed in one of the days.
-func (b *Bucket) touches(c schema.ChunkName, days Days) bool {
-	return schema.Day(c.From) <= days.Through && schema.Day(c.Through) >= days.From
 }
 
 // StoreOf returns the object store of a chunk.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/prometheus/model/labels"
-	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -29,7 +28,7 @@ const (
 	NotIndexed Kind = "not-indexed"
 	// MissingRows: a chunk is referenced, but other rows that lookups need are missing. Some selectors do not find it.
 	MissingRows Kind = "missing-rows"
-	// DamagedChunk: the object is corrupt or does not match its key.
+	// DamagedChunk: the object is corrupt, does not match its key, is archived, or cannot be read from its disk.
 	DamagedChunk Kind = "damaged-chunk"
 	// DamagedIndex: an index file cannot be read.
 	DamagedIndex Kind = "damaged-index"
@@ -112,6 +111,7 @@ type checker struct {
 	opts   Options
 	hashes struct{ named, rows []uint64 }
 	marked deletionMarks
+	faults Faults
 
 	mu        sync.Mutex
 	report    Report
@@ -262,15 +262,8 @@ func has(sorted []uint64, h uint64) bool {
 
 // chunks checks all chunk objects.
 func (c *checker) chunks(ctx context.Context, objects []Object, began time.Time) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(c.opts.Parallel)
-	for i := range objects {
-		if ctx.Err() != nil {
-			break
-		}
-		group.Go(func() error { return c.chunk(ctx, &objects[i], began) })
-	}
-	return group.Wait()
+	err := InParallel(ctx, c.opts.Parallel, objects, func(ctx context.Context, o Object) error { return c.chunk(ctx, &o, began) })
+	return cmp.Or(err, c.faults.Err())
 }
 
 func (c *checker) chunk(ctx context.Context, o *Object, began time.Time) error {
@@ -284,19 +277,22 @@ func (c *checker) chunk(ctx context.Context, o *Object, began time.Time) error {
 	if c.opts.Quick || leaving {
 		return nil
 	}
-	opened, body, err := c.b.Open(ctx, o.ChunkName)
-	switch {
-	case errors.Is(err, objstore.ErrNotFound):
+	fetched, err := c.b.Fetch(ctx, o.ChunkName)
+	if err != nil {
+		return err
+	}
+	c.faults.Add(fetched)
+	opened := fetched.Chunk
+	switch fetched.Fault {
+	case Missing:
 		return nil // it was removed since it was listed
-	case errors.Is(err, chunk.ErrCorrupt) || errors.Is(err, chunk.ErrForeign):
+	case Corrupt, Withheld:
 		left := 0
-		if rest := chunk.Recover(body, o.ChunkRef); rest != nil {
-			left = rest.Entries()
+		if opened != nil {
+			left = opened.Entries()
 		}
-		c.problem(Problem{Kind: DamagedChunk, Key: o.Key(), Detail: fmt.Sprintf("%v; %d lines of it can be read", err, left)})
+		c.problem(Problem{Kind: DamagedChunk, Key: o.Key(), Detail: fmt.Sprintf("%v; %d lines of it can be read", fetched.Err, left)})
 		return nil
-	case err != nil:
-		return fmt.Errorf("cannot read chunk %s: %w", o.Key(), err)
 	}
 	entries, err := verifyBlocks(opened)
 	if err != nil {

@@ -2,12 +2,9 @@ package fsck
 
 import (
 	"context"
-	"errors"
-	"math"
 	"slices"
 
 	"logstore/pkg/format/schema"
-	"logstore/pkg/objstore"
 )
 
 // deletionMarks are the chunks with deletion marks, as sorted hashes of their keys.
@@ -70,36 +67,4 @@ func (b *Bucket) LiveChunks(ctx context.Context, chunks []schema.ChunkName) (*Li
 	}
 	live := slices.DeleteFunc(slices.Clone(chunks), func(name schema.ChunkName) bool { return leaving[name.Key()] })
 	return &LiveChunks{Chunks: live, Marked: len(leaving), Damaged: marked.damaged}, nil
-}
-
-// unnamed returns the keys of those chunks that no table references.
-func (b *Bucket) unnamed(ctx context.Context, chunks []schema.ChunkName) (map[string]bool, error) {
-	keys := map[string]bool{}
-	if len(chunks) == 0 {
-		return keys, nil
-	}
-	days := Days{math.MaxInt64, math.MinInt64}
-	for _, name := range chunks {
-		keys[name.Key()] = true
-		days = days.with(name)
-	}
-	tables, err := b.Tables(ctx, days)
-	if err != nil {
-		return nil, err
-	}
-	if err := b.dropSuperseded(ctx, tables); err != nil {
-		return nil, err
-	}
-	for i := range tables {
-		for j := range tables[i].Files {
-			err := b.Scan(ctx, &tables[i], &tables[i].Files[j], Visitor{Chunk: func(n Referenced) error {
-				delete(keys, n.Key())
-				return nil
-			}})
-			if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, objstore.ErrCorrupt) && !errors.Is(err, objstore.ErrNotFound) {
-				return nil, err
-			}
-		}
-	}
-	return keys, nil
 }

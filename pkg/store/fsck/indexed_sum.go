@@ -6,6 +6,7 @@ func (i *Indexed) Add(other *Indexed) {
 	i.Bytes += other.Bytes
 	i.Cleaned += other.Cleaned
 	i.Copied += other.Copied
+	i.Repaired += other.Repaired
 	i.Skipped = append(i.Skipped, other.Skipped...)
 	for key, n := range other.Counts {
 		sum := i.Counts[key]

@@ -2,14 +2,12 @@ package fsck
 
 import (
 	"context"
-	"errors"
 
 	"github.com/cespare/xxhash/v2"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/objstore"
 )
 
 // orphan is a chunk that a day's table does not reference.
@@ -94,7 +92,7 @@ func (c *checker) everywhere(name schema.ChunkName) bool {
 func (c *checker) eachEntry(ctx context.Context, name schema.ChunkName, gone []*deletes.Filter, fn func(hash uint64)) (ok bool, err error) {
 	opened, _, err := c.b.Open(ctx, name)
 	switch {
-	case errors.Is(err, objstore.ErrNotFound) || errors.Is(err, chunk.ErrCorrupt) || errors.Is(err, chunk.ErrForeign):
+	case FaultOf(err) != NoFault:
 		return false, nil // it is reported elsewhere
 	case err != nil:
 		return false, err

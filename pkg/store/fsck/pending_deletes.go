@@ -111,7 +111,7 @@ func (c *Copy) rewrite(ctx context.Context, name schema.ChunkName, opened *chunk
 	}
 	as = c.From.NameOf(ref)
 	if c.To != nil {
-		return rest, as, object, true, nil // copyObject writes it, and From stays as it is.
+		return rest, as, object, true, nil // copyChunk writes it, and From stays as it is.
 	}
 	if ok, err := c.From.has(ctx, as); err != nil || ok || !c.Write {
 		return rest, as, object, true, err

@@ -1,18 +1,13 @@
 package fsck
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
-	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/objstore"
 )
 
 // Index writes the index rows of chunks. Put may be called for a chunk more than once.
@@ -27,6 +22,7 @@ const batchSize = 4096
 type Skipped struct {
 	Key   string `json:"key"`
 	Error string `json:"error"`
+	Fault Fault  `json:"-"`
 }
 
 // Indexed is the result of Copy.Run.
@@ -36,163 +32,169 @@ type Indexed struct {
 	// Cleaned counts chunks that had lines of processed delete requests, and are indexed without these.
 	Cleaned int64 `json:"cleaned,omitempty"`
 	// Copied counts chunks whose objects were written to another bucket.
-	Copied  int64     `json:"copied"`
-	Skipped []Skipped `json:"skipped"`
+	Copied int64 `json:"copied"`
+	// Repaired counts chunks whose objects in the other bucket could not be read. A copy replaces them.
+	Repaired int64     `json:"repaired,omitempty"`
+	Skipped  []Skipped `json:"skipped"`
 	// Counts are the chunks and entries by tenant and day.
 	Counts Counts `json:"-"`
-}
-
-// Indexed returns the chunks that the tables of the days reference, each once.
-func (b *Bucket) Indexed(ctx context.Context, days Days, progress func(more, done int64)) ([]schema.ChunkName, error) {
-	tables, err := b.Tables(ctx, days)
-	if err != nil {
-		return nil, err
-	}
-	var all []schema.ChunkName
-	progress(int64(len(tables)), 0)
-	for _, table := range tables {
-		chunks, err := b.ChunksOf(ctx, table)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, slices.DeleteFunc(chunks, func(n schema.ChunkName) bool { return !b.touches(n, days) })...)
-		all = uniqueChunks(all)
-		progress(0, 1)
-	}
-	return all, nil
-}
-
-// dropSuperseded removes superseded files from tables.
-func (b *Bucket) dropSuperseded(ctx context.Context, tables []Table) error {
-	if b.Superseded == nil {
-		return nil
-	}
-	gone := map[objstore.Bucket]map[string]bool{}
-	for i := range tables {
-		t, index := &tables[i], b.Index[tables[i].Period]
-		if gone[index] == nil {
-			var err error
-			if gone[index], err = b.Superseded(ctx, index); err != nil {
-				return err
-			}
-		}
-		t.Files = slices.DeleteFunc(t.Files, func(f File) bool { return gone[index][f.Key] })
-	}
-	return nil
-}
-
-// uniqueChunks sorts chunks by key and keeps each once.
-func uniqueChunks(all []schema.ChunkName) []schema.ChunkName {
-	slices.SortFunc(all, func(a, b schema.ChunkName) int { return strings.Compare(a.Key(), b.Key()) })
-	return slices.CompactFunc(all, func(a, b schema.ChunkName) bool { return a.ChunkRef == b.ChunkRef })
 }
 
 // Copy indexes chunks, and can copy their objects to another bucket.
 type Copy struct {
 	From *Bucket
-	// To is the bucket to which the objects are copied, unless it has them; nil copies none.
-	To    *Bucket
+	// To is the bucket to which the objects are copied, unless it has them intact; nil copies none.
+	To *Bucket
+	// IsNew reports whether To is known to lack a chunk, which spares a request. It may be nil.
+	IsNew func(schema.ChunkName) bool
 	Index Index
 	// Deletions are applied to their chunks: the remaining entries are written to a new chunk in From.
 	Deletions Deletions
 	// Write is set to write; otherwise everything is read and nothing is written.
 	Write    bool
 	Parallel int
-	Progress func(more, done int64)
+	Progress Progress
 }
 
-// Run indexes chunks. A damaged or missing chunk is skipped and listed in the result: no query could read it. A chunk
-// that can be read in part is listed, too, but indexed.
+// Run indexes chunks. A chunk with a Fault is skipped and listed in the result: no query could read it. A chunk that can
+// be read in part is listed, too, but indexed.
 func (c *Copy) Run(ctx context.Context, chunks []schema.ChunkName) (*Indexed, error) {
-	out := &Indexed{Counts: Counts{}, Skipped: []Skipped{}}
-	c.Progress(int64(len(chunks)), 0)
+	r := &copying{Copy: c, out: &Indexed{Counts: Counts{}, Skipped: []Skipped{}}}
+	c.Progress.Add(len(chunks), 0)
 	for batch := range slices.Chunk(chunks, batchSize) {
-		entries, err := c.read(ctx, batch, out)
-		if err != nil {
-			return out, err
+		r.entries = nil
+		if err := InParallel(ctx, c.Parallel, batch, r.copyChunk); err != nil {
+			return r.out, err
 		}
-		if c.Write && len(entries) > 0 {
-			if err := c.Index.Put(ctx, entries); err != nil {
-				return out, fmt.Errorf("cannot index %d chunks: %w", len(entries), err)
+		if c.Write && len(r.entries) > 0 {
+			if err := c.Index.Put(ctx, r.entries); err != nil {
+				return r.out, fmt.Errorf("cannot index %d chunks: %w", len(r.entries), err)
 			}
 		}
 	}
-	return out, nil
+	return r.out, r.faults.Err()
 }
 
-// read opens the chunks of a batch, copies their objects if To is set, and returns their index entries.
-func (c *Copy) read(ctx context.Context, batch []schema.ChunkName, out *Indexed) ([]schema.IndexEntry, error) {
-	var mu sync.Mutex
-	var entries []schema.IndexEntry
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(max(1, c.Parallel))
-	for _, name := range batch {
-		group.Go(func() error {
-			defer c.Progress(0, 1)
-			opened, body, err := c.From.Open(ctx, name)
-			if errors.Is(err, chunk.ErrCorrupt) {
-				if rest := chunk.Recover(body, name.ChunkRef); rest != nil {
-					mu.Lock()
-					out.Skipped = append(out.Skipped, Skipped{name.Key(), err.Error() + "; the parts that can be read are indexed"})
-					mu.Unlock()
-					opened, err = rest, nil
-				}
-			}
-			switch {
-			case errors.Is(err, objstore.ErrNotFound) || errors.Is(err, chunk.ErrCorrupt) || errors.Is(err, chunk.ErrForeign):
-				mu.Lock()
-				defer mu.Unlock()
-				out.Skipped = append(out.Skipped, Skipped{name.Key(), err.Error()})
-				return nil
-			case err != nil:
-				return fmt.Errorf("cannot read chunk %s: %w", name.Key(), err)
-			}
-			rest, as, object, cleaned, err := c.rewrite(ctx, name, opened)
-			if err != nil {
-				return err
-			}
-			if cleaned {
-				mu.Lock()
-				out.Cleaned++
-				mu.Unlock()
-				if rest == nil {
-					return nil
-				}
-				name, opened, body = as, rest, object
-			}
-			copied, err := c.copyObject(ctx, name, body)
-			if err != nil {
-				return err
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			out.Chunks++
-			out.Bytes += int64(len(body))
-			if copied {
-				out.Copied++
-			}
-			out.Counts.add(name, opened)
-			kb, lines := opened.IndexSize()
-			entries = append(entries, schema.IndexEntry{Ref: name.ChunkRef, Labels: opened.Labels, KB: kb, Entries: lines})
+// Upload is Run with an index of its own, whose tables it uploads to a bucket. Before the upload it calls check, which
+// may be nil. Unless Write is set, it is only Run.
+func (c Copy) Upload(
+	ctx context.Context, chunks []schema.ChunkName, to *Bucket, uploader string, check func(*Indexed) error,
+) (out *Indexed, err error) {
+	if !c.Write {
+		return c.Run(ctx, chunks)
+	}
+	err = to.WithIndex(ctx, uploader, func(ix Index) error {
+		c.Index = ix
+		if out, err = c.Run(ctx, chunks); err != nil || check == nil {
+			return err
+		}
+		return check(out)
+	})
+	return out, err
+}
+
+// copying is a run of a Copy.
+type copying struct {
+	*Copy
+	faults Faults
+
+	mu  sync.Mutex
+	out *Indexed
+	// entries are the index entries of the current batch.
+	entries []schema.IndexEntry
+}
+
+// copyChunk opens a chunk, copies its object if To is set, and adds its index entry.
+func (r *copying) copyChunk(ctx context.Context, name schema.ChunkName) error {
+	defer r.Progress.Add(0, 1)
+	fetched, err := r.From.Fetch(ctx, name)
+	if err != nil {
+		return err
+	}
+	r.faults.Add(fetched)
+	if fetched.Fault != NoFault {
+		r.skip(name, fetched)
+	}
+	if fetched.Chunk == nil {
+		return nil
+	}
+
+	rest, as, object, isCleaned, err := r.rewrite(ctx, name, fetched.Chunk)
+	if err != nil {
+		return err
+	}
+	if isCleaned {
+		r.mu.Lock()
+		r.out.Cleaned++
+		r.mu.Unlock()
+		if rest == nil {
 			return nil
-		})
+		}
+		name, fetched = as, Fetched{Chunk: rest, Body: object}
 	}
-	return entries, group.Wait()
+
+	there, err := r.faultOfCopy(ctx, name, fetched.Body, isCleaned)
+	if err != nil {
+		return err
+	}
+	// A damaged original must not replace a copy of which more may be left.
+	isRepaired := fetched.Fault == NoFault && (there == Corrupt || there == Withheld)
+	isCopied := r.Write && (there == Missing || isRepaired)
+	if isCopied {
+		copied := r.To.NameOf(name.ChunkRef)
+		o := r.To.StoreOf(copied)
+		if err := o.Bucket.Put(ctx, o.ChunkKey(copied), fetched.Body); err != nil {
+			return fmt.Errorf("cannot copy chunk %s: %w", name.Key(), err)
+		}
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.out.Chunks++
+	r.out.Bytes += int64(len(fetched.Body))
+	if isCopied {
+		r.out.Copied++
+	}
+	if isRepaired {
+		r.out.Repaired++
+	}
+	r.out.Counts.add(name, fetched.Chunk)
+	kb, lines := fetched.Chunk.IndexSize()
+	r.entries = append(r.entries, schema.IndexEntry{Ref: name.ChunkRef, Labels: fetched.Chunk.Labels, KB: kb, Entries: lines})
+	return nil
 }
 
-// copyObject copies a chunk to its key in the other bucket, and reports whether it wrote it.
-func (c *Copy) copyObject(ctx context.Context, name schema.ChunkName, body []byte) (bool, error) {
-	if c.To == nil || !c.Write {
-		return false, nil
+// faultOfCopy compares the object that To has under the key of a chunk with the original.
+func (r *copying) faultOfCopy(ctx context.Context, name schema.ChunkName, original []byte, isRewritten bool) (Fault, error) {
+	if r.To == nil {
+		return NoFault, nil
 	}
-	there := schema.ChunkName{ChunkRef: name.ChunkRef, Layout: c.To.Periods.LayoutOf(name.From)}
-	ok, err := c.To.has(ctx, there)
-	if err != nil || ok {
-		return false, err
+	copied := r.To.NameOf(name.ChunkRef)
+	from, to := r.From.StoreOf(name), r.To.StoreOf(copied)
+	if !isRewritten && from.Bucket.Name() == to.Bucket.Name() && from.ChunkKey(name) == to.ChunkKey(copied) {
+		return NoFault, nil // It is the same object.
 	}
-	o := c.To.StoreOf(there)
-	if err := o.Bucket.Put(ctx, o.ChunkKey(there), body); err != nil {
-		return false, fmt.Errorf("cannot copy chunk %s: %w", name.Key(), err)
+	if r.IsNew != nil && r.IsNew(name) {
+		return Missing, nil
 	}
-	return true, nil
+	body, err := r.To.Get(ctx, copied)
+	switch fault := FaultOf(err); {
+	case err != nil && fault == NoFault:
+		return NoFault, fmt.Errorf("cannot read chunk %s in %s: %w", name.Key(), to.Bucket.Name(), err)
+	case err == nil && !bytes.Equal(body, original):
+		return Corrupt, nil
+	default:
+		return fault, nil
+	}
+}
+
+// skip lists a chunk that has a fault.
+func (r *copying) skip(name schema.ChunkName, fetched Fetched) {
+	skipped := Skipped{Key: name.Key(), Error: fetched.Err.Error(), Fault: fetched.Fault}
+	if fetched.Chunk != nil {
+		skipped.Error += "; the parts that can be read are indexed"
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.out.Skipped = append(r.out.Skipped, skipped)
 }

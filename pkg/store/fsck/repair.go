@@ -28,7 +28,7 @@ func (b *Bucket) NeedsRebuild(ctx context.Context, t *Table, f *File, there map[
 	switch {
 	case errors.Is(err, objstore.ErrNotFound):
 		return false, nil // The compactor has removed it.
-	case errors.Is(err, errBad), errors.Is(err, ErrDamaged), errors.Is(err, objstore.ErrCorrupt):
+	case errors.Is(err, errBad), errors.Is(err, ErrDamaged):
 		return true, nil
 	}
 	return false, err

@@ -67,10 +67,13 @@ func (b *Bucket) fetch(ctx context.Context, t *Table, f *File, path string) erro
 
 func (b *Bucket) fetchOnce(ctx context.Context, t *Table, f *File, path string) error {
 	r, err := objstore.NewReader(ctx, b.Index[t.Period], f.Key)
-	if err != nil {
-		return err
+	if err == nil {
+		err = Unpack(path, r, f.Compressed(), f.TSDB())
 	}
-	return Unpack(path, r, f.Compressed(), f.TSDB())
+	if errors.Is(err, objstore.ErrCorrupt) {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return err
 }
 
 // Unpack writes an index object to a file and checks it.

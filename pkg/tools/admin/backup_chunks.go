@@ -117,10 +117,11 @@ func (c *chunkCopier) copyAll(ctx context.Context) error {
 // again. A chunk is lost only if the table still names it after it was missed.
 func (c *chunkCopier) copyDay(ctx context.Context, table fsck.Table) error {
 	for {
-		names, err := c.from.ChunksOf(ctx, table)
+		contents, err := c.from.ChunksOf(ctx, table)
 		if err != nil {
 			return err
 		}
+		names := contents.Chunks
 		missedBefore := len(c.unread)
 		// A chunk that was missed is tried once more, since the store may have written the same chunk again.
 		wanted := slices.DeleteFunc(slices.Clone(names), func(name schema.ChunkName) bool {

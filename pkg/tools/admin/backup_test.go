@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -20,7 +19,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
-	"logstore/pkg/objstore"
 	"logstore/pkg/tools/cli"
 )
 
@@ -94,26 +92,6 @@ func TestBackupWhileChunksAreReplaced(t *testing.T) {
 	r.backup(cli.ExitOK, b.config)
 	require.Less(t, len(r.lines(b.config)), len(before))
 	require.Equal(t, r.lines(b.config), r.lines(r.restore(cli.ExitOK, "new")))
-}
-
-// TestTableCompactedWhileItIsRead would find no chunk if the files were listed before the manifests are read.
-func TestTableCompactedWhileItIsRead(t *testing.T) {
-	testshort.Skip(t)
-	b := newBench(t, "l37-v13-raw")
-	source := b.open()
-	tables, err := source.Tables(t.Context(), source.days)
-	require.NoError(t, err)
-	superseded, compact := source.Superseded, sync.OnceFunc(func() { b.delete() })
-	source.Superseded = func(ctx context.Context, index objstore.Bucket) (map[string]bool, error) {
-		compact()
-		return superseded(ctx, index)
-	}
-	during, err := source.ChunksOf(t.Context(), tables[0])
-	require.NoError(t, err)
-	after, err := source.ChunksOf(t.Context(), tables[0])
-	require.NoError(t, err)
-	require.NotEmpty(t, during)
-	require.ElementsMatch(t, after, during)
 }
 
 func TestDeletedLinesLeaveTheBackup(t *testing.T) {

@@ -2,18 +2,12 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"log/slog"
-	"os"
-	"path/filepath"
-	"time"
+	"slices"
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/objstore"
-	"logstore/pkg/shipper"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
 )
@@ -122,11 +116,7 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 	}
 	out := &rebuilt{Written: write, Leaving: staying.Marked}
 	copier := fsck.Copy{From: b.Bucket, Deletions: escaped, Write: write, Parallel: parallel, Progress: show}
-	err = withIndex(ctx, b, "rebuilt", write, func(ix fsck.Index) error {
-		copier.Index = ix
-		if out.Indexed, err = copier.Run(ctx, staying.Chunks); err != nil || !write {
-			return err
-		}
+	out.Indexed, err = copier.Upload(ctx, staying.Chunks, b.Bucket, "rebuilt", func(*fsck.Indexed) error {
 		// A delete request may have been processed since, and the upload would undo it.
 		now, err := b.LiveChunks(ctx, staying.Chunks)
 		if err == nil && now.Marked > 0 {
@@ -137,7 +127,9 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 	if err != nil || !write {
 		return out, err
 	}
-	if !replace {
+	// A withheld chunk may become readable again, and only the old files name it.
+	isWithheld := func(s fsck.Skipped) bool { return s.Fault == fsck.Withheld }
+	if !replace && !slices.ContainsFunc(out.Skipped, isWithheld) {
 		return out, removeDamaged(ctx, b, old, listing, out)
 	}
 	if len(out.Skipped) > 0 {
@@ -186,34 +178,12 @@ func removeDamaged(ctx context.Context, b *opened, old []fsck.Table, listing *fs
 	return nil
 }
 
-// withIndex calls fn with an index, and uploads its tables afterwards. name takes the place of the ingester's ID in the
-// names of the files.
+// withIndex calls fn with an index, and uploads its tables afterwards.
 func withIndex(ctx context.Context, b *opened, name string, write bool, fn func(ix fsck.Index) error) error {
 	if !write {
 		return fn(nil)
 	}
-	cfg := shipper.DefaultConfig
-	cfg.ActiveIndexDirectory, cfg.CacheLocation = filepath.Join(b.Dir, "active"), filepath.Join(b.Dir, "cache")
-	cfg.TSDBActiveDirectory, cfg.TSDB.CacheLocation = cfg.ActiveIndexDirectory, filepath.Join(b.Dir, "tsdb-cache")
-	cfg.IngesterID = name
-	cfg.BuildPerTenantIndex = b.cfg.Storage.BoltDBShipper.BuildPerTenantIndex
-	ship, err := shipper.New(cfg, shipper.Deps{
-		Periods: b.Periods, Bucket: func(i int) objstore.Bucket { return b.Index[i] }, Logger: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		return err
-	}
-	// Tables that were not uploaded are useless: the next run starts from scratch.
-	defer os.RemoveAll(cfg.ActiveIndexDirectory)
-	if err := fn(ship); err != nil {
-		return err
-	}
-	if err := ship.Flush(ctx); err != nil {
-		return fmt.Errorf("cannot upload index tables: %w", err)
-	}
-	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
-	cancel()
-	return errors.Join(ship.Run(stop))
+	return b.WithIndex(ctx, name, fn)
 }
 
 func (r *rebuilt) write(o *cli.IO, asJSON bool) error {

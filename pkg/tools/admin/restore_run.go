@@ -180,7 +180,7 @@ func (r *restoreRun) copyChunks(ctx context.Context, ix fsck.Index) error {
 	}
 	r.result.Copied = indexed.Copied
 	for _, skipped := range indexed.Skipped {
-		r.result.addProblem(r.snap.Problems, snapshot.Problem(skipped))
+		r.result.addProblem(r.snap.Problems, snapshot.Problem{Key: skipped.Key, Error: skipped.Error})
 	}
 	for _, objects := range r.to.Chunks {
 		err = errors.Join(err, objstore.Sync(ctx, objects.Bucket))

@@ -110,6 +110,7 @@ func (t *target) open(o *cli.IO) (*opened, error) {
 	}
 	bs.Scratch = dir
 	b := &fsck.Bucket{Periods: bs.Periods, Index: index, Chunks: chunks, Superseded: compactor.Superseded, Marked: compactor.Marked, Dir: dir}
+	b.PerTenantIndex = cfg.Storage.BoltDBShipper.BuildPerTenantIndex
 	b = b.ListingByTenant(func(bucket string) {
 		o.Notef("%s may not be listed whole: only the tenants that the index or a skip index names are included", bucket)
 	}, t.tenants...)
