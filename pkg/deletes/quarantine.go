@@ -53,12 +53,17 @@ func (s *Store) DamagedRewrites(ctx context.Context) []string {
 }
 
 // Processed returns the filters of a tenant's processed parts.
-func (s *Store) Processed(tenant string) []*Filter {
+func (s *Store) Processed(tenant string) []*Filter { return s.inState(tenant, Processed) }
+
+// Unprocessed returns the filters of a tenant's parts that are not processed.
+func (s *Store) Unprocessed(tenant string) []*Filter { return s.inState(tenant, Received) }
+
+func (s *Store) inState(tenant, state string) []*Filter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var out []*Filter
 	for _, name := range slices.Sorted(maps.Keys(s.current.parts)) {
-		if p := s.current.parts[name]; p.Tenant == tenant && p.State == Processed {
+		if p := s.current.parts[name]; p.Tenant == tenant && p.State == state {
 			if f := s.compileLocked(name, p); f != nil {
 				out = append(out, f)
 			}

@@ -82,6 +82,12 @@ func IsGroupKey(key string) bool {
 	return ok
 }
 
+// GroupName returns the tenant, the namespace and the name of the group with a key, for messages.
+func GroupName(key string) string {
+	id, namespace, group, _ := parseKey(key)
+	return id + ":" + namespace + "/" + group
+}
+
 // isGroup reports whether an object is a single group, and not a rule file.
 func (o *groupLoader) isGroup(key string) bool {
 	return IsGroupKey(key) && o.directory == nil

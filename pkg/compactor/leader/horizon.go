@@ -62,6 +62,12 @@ func (ns Notices) horizon() *Horizon {
 	return h
 }
 
+// ReadHorizon returns the latest times of the notices in some buckets.
+func ReadHorizon(ctx context.Context, buckets []objstore.Bucket) (*Horizon, error) {
+	all, err := readNotices(ctx, buckets, nil)
+	return all.horizon(), err
+}
+
 // AnnounceHorizon writes a horizon before the removal of its lines is published. Each horizon is a new object with
 // the times of all older objects, which are then removed. So a late write cannot move a time back.
 func (t *Term) AnnounceHorizon(ctx context.Context, removed *Horizon) error {

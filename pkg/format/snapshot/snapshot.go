@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"strconv"
 	"strings"
 	"time"
@@ -42,8 +43,20 @@ type Snapshot struct {
 	Days     map[int64]string `json:"days,omitempty"`
 	// Problems are the chunks that the store had lost, or had only in a damaged form.
 	Problems []Problem `json:"problems,omitempty"`
-	// Chunks are the chunks of which the backup has an object.
-	Chunks []Chunk `json:"-"`
+	// Compared is set if the backup has compared the store with the earlier snapshots. Lost is the result.
+	Compared bool      `json:"compared,omitempty"`
+	Lost     []LostDay `json:"lost,omitempty"`
+}
+
+// LostDay is a tenant's day of which the store has lost most lines.
+type LostDay struct {
+	Tenant string `json:"tenant"`
+	// Day is a date in UTC, such as 2026-01-10.
+	Day string `json:"day"`
+	// Snapshot is the last snapshot that has the lines.
+	Snapshot string `json:"snapshot"`
+	// Pending is set if a delete request would explain the loss, but may still be cancelled.
+	Pending bool `json:"pending,omitempty"`
 }
 
 // Item is one unit of state, such as a delete request or a rule group. The fields are those of home.Item.
@@ -70,31 +83,32 @@ func (c Chunk) Name() schema.ChunkName {
 	return schema.ChunkName{ChunkRef: c.ChunkRef, Layout: schema.Nested}
 }
 
-// Marshal encodes a snapshot.
-func Marshal(s *Snapshot) ([]byte, error) {
+// Marshal encodes a snapshot with the chunks of which the backup has an object.
+func Marshal(s *Snapshot, chunks iter.Seq[Chunk]) ([]byte, error) {
 	var object bytes.Buffer
 	compressor := gzip.NewWriter(&object)
 	w := bufio.NewWriter(compressor)
 	if err := json.NewEncoder(w).Encode(s); err != nil {
 		return nil, fmt.Errorf("cannot encode the snapshot: %w", err)
 	}
-	for _, c := range s.Chunks {
+	for c := range chunks {
 		_, _ = fmt.Fprintf(w, "%d %s\n", c.Size, c.Name().Key()) // Flush returns the error.
 	}
 	err := errors.Join(w.Flush(), compressor.Close())
 	return object.Bytes(), err
 }
 
-// Unmarshal decodes a snapshot. The checksum of gzip covers all of it, so a part is never taken for the whole.
-func Unmarshal(object []byte) (*Snapshot, error) {
-	s, err := decode(object)
+// Unmarshal decodes a snapshot, and calls each with its chunks, which may be millions. The checksum of gzip covers all
+// of it, so a part is never taken for the whole. After an error the caller must discard the chunks that it has got.
+func Unmarshal(object []byte, each func(Chunk)) (*Snapshot, error) {
+	s, err := decode(object, each)
 	if err != nil && !errors.Is(err, ErrVersion) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return s, err
 }
 
-func decode(object []byte) (*Snapshot, error) {
+func decode(object []byte, each func(Chunk)) (*Snapshot, error) {
 	decompressor, err := gzip.NewReader(bytes.NewReader(object))
 	if err != nil {
 		return nil, err
@@ -131,6 +145,6 @@ func decode(object []byte) (*Snapshot, error) {
 			return nil, fmt.Errorf("the line %.100q is no size and key of a chunk", line)
 		}
 		tenant = name.Tenant
-		s.Chunks = append(s.Chunks, Chunk{ChunkRef: name.ChunkRef, Size: size})
+		each(Chunk{ChunkRef: name.ChunkRef, Size: size})
 	}
 }

@@ -308,9 +308,9 @@ func TestMigrateAgain(t *testing.T) {
 			source := m.open(old)
 			items, err := source.Items(t.Context())
 			require.NoError(t, err)
-			n, err := source.Migrate(t.Context(), items, there.open(next).Home, write)
+			migration, err := source.Migrate(t.Context(), items, there.open(next).Home, MigrateOptions{Write: write})
 			require.NoError(t, err)
-			return n
+			return len(migration.Put)
 		}
 		put(t, old, "kept", "removed-here", "removed-there")
 		require.Equal(t, 3, migrate(false))

@@ -25,6 +25,11 @@ type ChunkSet struct {
 	Deletions Deletions
 }
 
+// NewChunkSet returns a set of chunks in any order. It takes ownership of the slice.
+func NewChunkSet(b *Bucket, chunks []schema.ChunkName) ChunkSet {
+	return ChunkSet{Bucket: b, Chunks: sortChunks(chunks)}
+}
+
 // Find returns the position of a chunk in the set.
 func (s ChunkSet) Find(ref model.ChunkRef) (position int, found bool) {
 	return slices.BinarySearchFunc(s.Chunks, ref, func(c schema.ChunkName, ref model.ChunkRef) int {
@@ -76,6 +81,8 @@ type Lines struct {
 	Fetched
 	// Hashes has a key for each line. Its value is the first filter that matches the line, or nil.
 	Hashes map[uint64]*deletes.Filter
+	// Total is the number of keys before Subtract has removed any.
+	Total int
 }
 
 // Matching returns the number of lines that a filter matches.
@@ -118,6 +125,7 @@ func (s ChunkSet) Read(ctx context.Context, name schema.ChunkName, filters []*de
 		identity = chunk.AppendIdentity(identity, it.Line(), it.Metadata())
 		lines.Hashes[xxhash.Sum64(identity)] = filter
 	}
+	lines.Total = len(lines.Hashes)
 	if it.Err() != nil {
 		lines.Fault, lines.Err = Corrupt, it.Err()
 	}

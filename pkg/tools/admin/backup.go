@@ -5,10 +5,15 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 
+	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
-	"logstore/pkg/objstore"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/limits"
+	"logstore/pkg/retention"
 	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/backup"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -16,7 +21,8 @@ import (
 const backupHelp = `
 Writes a snapshot of the store to DIRECTORY. To back up to a bucket instead, name it with -to.config.file: a
 configuration file with credentials of its own, whose newest period has that bucket as its object_store. The destination
-must be empty or hold earlier snapshots of this store.
+must be empty or hold earlier snapshots of this store. Give a nightly job -existing, so that it fails if its share is
+not mounted.
 
 A snapshot has the lines of all tenants and periods, the delete requests, the retention in force, the rule groups of the
 API, the state of alerts and the saved queries. It does not have the configuration, the runtime file, the users file or
@@ -30,9 +36,12 @@ Snapshots share their chunks, so a run copies only the new ones. A snapshot coun
 snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last
 snapshot with them is removed. Only one backup runs to a destination at a time.
 
-The exit code is 3 if the snapshot is complete but a chunk of the store is lost or damaged, or a member could not be
-flushed. -list shows the snapshots, and -verify reads all their chunks back. Neither writes a snapshot or needs
-the store's configuration.
+If the store has lost most lines of a tenant's day, and no retention or delete request explains it, the last snapshot
+with that day stays in addition. Each run names the day, until it is restored or -accept-loss gives it up.
+
+The exit code is 3 if the snapshot is complete, but a day is lost, a chunk of the store cannot be read, a member could
+not be flushed, or old snapshots could not be removed. -list shows the snapshots. -verify reads all their chunks back,
+and the next backup replaces the damaged ones. Neither writes a snapshot or needs the store's configuration.
 
   logstore backup -config.file=loki.yaml -addr=http://localhost:3100 /var/backups/logstore
   logstore backup -config.file=loki.yaml -to.config.file=backup.yaml -keep=30
@@ -44,7 +53,7 @@ type backupCommand struct {
 	client       client.Flags
 	addr         flag.Value
 	toFile       string
-	keep         int
+	cfg          backup.Config
 	list, verify bool
 }
 
@@ -70,15 +79,17 @@ func (c *backupCommand) register(set *flag.FlagSet) {
 	addr := set.Lookup("addr")
 	addr.Usage, c.addr = "`URL` of the store, whose members are flushed first; without it none is", addr.Value
 	set.StringVar(&c.toFile, "to.config.file", "", "configuration `file` that names a bucket as the destination")
-	set.IntVar(&c.keep, "keep", 7, "`number` of snapshots to keep")
+	set.IntVar(&c.cfg.Keep, "keep", 7, "`number` of snapshots to keep")
 	set.IntVar(&c.parallel, "parallel", 16, "maximum number of chunks copied in parallel")
+	set.BoolVar(&c.cfg.Existing, "existing", false, "fail if the destination has no backup yet")
+	set.BoolVar(&c.cfg.AcceptLoss, "accept-loss", false, "give up the days that the store has lost")
 	set.BoolVar(&c.list, "list", false, "only list the snapshots")
 	set.BoolVar(&c.verify, "verify", false, "only check the snapshots and all their chunks")
 }
 
 func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error {
 	switch {
-	case c.keep < 1:
+	case c.cfg.Keep < 1:
 		return cli.Usagef("-keep must be at least 1")
 	case c.parallel < 1:
 		return cli.Usagef("-parallel must be at least 1")
@@ -90,7 +101,7 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 		return err
 	}
 	if c.list || c.verify {
-		return c.inspect(ctx, o, place)
+		return advise(c.inspect(ctx, o, place))
 	}
 	from, err := c.open(o)
 	if err != nil {
@@ -101,31 +112,108 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 		return err
 	}
 
-	r := &backupRun{o: o, from: from, parallel: c.parallel, keep: c.keep}
+	var failures []string
 	if c.addr.String() != "" {
 		// A snapshot without the newest lines is better than none.
 		if err := flushMembers(ctx, o, &c.client); err != nil {
-			r.result.Failures = append(r.result.Failures, err.Error())
+			failures = append(failures, err.Error())
 		}
-		r.snap.Flushed = len(r.result.Failures) == 0
+		c.cfg.Flushed = len(failures) == 0
 	}
-	// This comes before the destination is created.
-	if tables, err := from.Tables(ctx, fsck.AllDays); err != nil {
-		return err
-	} else if len(tables) == 0 {
-		return r.emptySource()
+	result, err := c.backUp(ctx, o, from, place)
+	result.Failures = append(failures, result.Failures...)
+	if err == nil {
+		result.LeftOut = c.leftOut(ctx, from)
+		return result.write(o, c.json)
+	}
+
+	var out text
+	result.describeRotation(&out)
+	_, _ = fmt.Fprint(o.Stderr, out.String())
+	if len(result.Lost) > 0 {
+		result.Failures = append(result.Failures, result.adviceOnLoss())
+	}
+	for _, failure := range result.Failures {
+		o.Notef("%s", failure)
+	}
+	return advise(err)
+}
+
+// backUp opens the destination, and writes the snapshot.
+func (c *backupCommand) backUp(
+	ctx context.Context, o *cli.IO, from *opened, place *backupPlace,
+) (result backupResult, err error) {
+	if place.isMissing() {
+		// A run that is sure to fail creates no directory.
+		if c.cfg.Existing {
+			return result, fmt.Errorf("%s %w", place.where.Root(), backup.ErrNoBackup)
+		}
+		tables, err := from.Tables(ctx, fsck.AllDays)
+		if err != nil {
+			return result, err
+		}
+		if len(tables) == 0 {
+			return result, backup.EmptySource(ctx, from.Bucket)
+		}
 	}
 	if err := keepFilesPrivate(from.cfg); err != nil {
-		return err
+		return result, err
 	}
-	if r.to, err = place.open(from.Dir, true); err != nil {
-		return err
+	deps := backup.Deps{Reporter: reporter{o}}
+	if deps.From, err = from.store(); err != nil {
+		return result, err
 	}
-	defer func() { _ = objstore.Close(r.to.Bucket) }()
-	if err := r.run(ctx); err != nil {
-		return err
+	if deps.To, err = place.open(from.Dir, true); err != nil {
+		return result, err
 	}
-	return r.result.write(o, c.json)
+	defer deps.To.Close()
+	place.noteArchiveClass(o)
+	deps.Room = place.roomOnDiskOf(from)
+	c.cfg.Parallel, c.cfg.Retention = c.parallel, configuredRetention(from.cfg)
+	r, err := backup.Run(ctx, c.cfg, deps)
+	return backupResult{Result: *r}, err
+}
+
+// configuredRetention returns the retention of a configuration. This machine may lack the runtime file, whose overrides
+// may keep more. The result then keeps everything, so that only the store's own record explains an expiry.
+func configuredRetention(cfg *config.Config) retention.Policy {
+	settings, _ := componentconfig.New(cfg, componentconfig.ThisHost()) // load has checked it.
+	overrides, err := limits.New(cfg.Limits.Limits)
+	if err != nil {
+		return retention.Policy{}
+	}
+	if tenants, err := cfg.ReadOverrides(); err != nil || overrides.Reload(tenants) != nil {
+		return retention.Policy{}
+	}
+	return settings.Compactor.Policy(overrides)
+}
+
+// leftOut names what an operator has to save in another way.
+func (c *backupCommand) leftOut(ctx context.Context, from *opened) []string {
+	left := []string{"the configuration, the runtime file and the users file"}
+	if files, err := ruleFiles(ctx, from); err != nil {
+		left = append(left, "rule files")
+	} else if len(files) > 0 {
+		left = append(left, fmt.Sprintf("%s, such as %s", plural(int64(len(files)), "rule file"), files[0]))
+	}
+	if !c.cfg.Flushed {
+		left = append(left, "unflushed lines (-addr flushes all members first)")
+	}
+	return append(left, "skip indexes, which a restored store builds again")
+}
+
+// ruleFiles returns the names of the rule files of a store.
+func ruleFiles(ctx context.Context, b *opened) ([]string, error) {
+	where, _, _ := b.cfg.RulerStore() // The configuration is valid.
+	// Opening the store of rules would create a missing directory. The name may be a pattern.
+	if found, _ := filepath.Glob(where.Directory); !where.Shared() && len(found) == 0 {
+		return nil, nil
+	}
+	rules, err := b.buckets.RuleStore(!b.cfg.AuthEnabled)
+	if err != nil {
+		return nil, err
+	}
+	return rules.Files(ctx), nil
 }
 
 // inspect does the work of -list and -verify.
@@ -139,8 +227,13 @@ func (c *backupCommand) inspect(ctx context.Context, o *cli.IO, place *backupPla
 	if err != nil {
 		return err
 	}
-	defer func() { _ = objstore.Close(set.Bucket) }()
-	list, err := set.inspect(ctx, o, c.verify, c.parallel)
+	defer set.Close()
+	list := snapshotList{Verified: c.verify}
+	if c.verify {
+		list.Snapshots, err = set.Verify(ctx, c.parallel, reporter{o})
+	} else {
+		list.Snapshots, err = set.List(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,20 +1,26 @@
 package admin
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/diskbudget"
 	"logstore/internal/server"
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/filesystem"
+	"logstore/pkg/tools/backup"
 	"logstore/pkg/tools/cli"
 )
 
@@ -52,8 +58,8 @@ func (t *target) backupPlace(o *cli.IO, args []string, flagName, file string) (*
 	return p, err
 }
 
-// open opens the backup. It creates a missing directory only if create is set. The caller closes the bucket.
-func (p *backupPlace) open(scratch string, create bool) (*backupSet, error) {
+// open opens the backup. It creates a missing directory only if create is set. The caller closes the backup.
+func (p *backupPlace) open(scratch string, create bool) (*backup.Set, error) {
 	if _, err := os.Stat(p.where.Root()); err != nil && !create && !p.where.Shared() {
 		return nil, cli.Usagef("cannot open the backup (is it the right directory?): %w", err)
 	}
@@ -67,7 +73,37 @@ func (p *backupPlace) open(scratch string, create bool) (*backupSet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the backup: %w", err)
 	}
-	return newBackupSet(b, p.where.Root(), scratch), nil
+	return backup.NewSet(b, p.where.Root(), scratch), nil
+}
+
+// isMissing reports whether the place is a directory that does not exist.
+func (p *backupPlace) isMissing() bool {
+	_, err := os.Stat(p.where.Root())
+	return !p.where.Shared() && errors.Is(err, fs.ErrNotExist)
+}
+
+// noteArchiveClass prints a note if the objects that are written to the place cannot be read back.
+func (p *backupPlace) noteArchiveClass(o *cli.IO) {
+	if s3 := p.where.S3; s3.StorageClass == "GLACIER" || s3.StorageClass == "DEEP_ARCHIVE" {
+		o.Notef("objects of storage_class %s cannot be read back, so no later backup or restore works until they are "+
+			"retrieved: choose a class such as GLACIER_IR or STANDARD_IA", s3.StorageClass)
+	}
+}
+
+// roomOnDiskOf returns backup.Deps.Room for a place on a disk on which the store keeps max_disk_percent, or else nil.
+func (p *backupPlace) roomOnDiskOf(b *opened) func() (int64, error) {
+	percent, volumes := b.cfg.Logstore.MaxDiskPercent, diskbudget.New(diskbudget.Deps{Space: filesystem.DiskSpace})
+	isOnSameDisk := func(period schema.PeriodConfig) bool {
+		where, err := b.cfg.ObjectStore(period.ObjectStore)
+		return err == nil && !where.Shared() && volumes.SameVolume(where.Root(), p.where.Root())
+	}
+	if percent == 0 || p.where.Shared() || !slices.ContainsFunc(b.Periods, isOnSameDisk) {
+		return nil
+	}
+	return func() (int64, error) {
+		used, size, err := filesystem.DiskSpace(p.where.Root())
+		return int64(percent/100*float64(size)) - used, err
+	}
 }
 
 // requireApart returns an error if the backup lies inside the storage of a configuration, or that storage inside it.
@@ -94,18 +130,18 @@ func (p *backupPlace) requireApart(cfg *config.Config) error {
 	}
 
 	for _, s := range stores {
-		storage, backup := s.Prefix, p.where.Prefix
+		storage, place := s.Prefix, p.where.Prefix
 		what := "the bucket of " + s.Block
 		if !s.Shared() && !p.where.Shared() {
-			storage, backup = realDirectory(s.Root()), realDirectory(p.where.Root())
+			storage, place = realDirectory(s.Root()), realDirectory(p.where.Root())
 			what = "the directory " + storage
 		} else if !s.SameBucket(p.where) {
 			continue
 		}
-		if strings.HasPrefix(backup, storage) {
+		if strings.HasPrefix(place, storage) {
 			return cli.Usagef("the backup lies inside the store's own storage, in %s: keep it somewhere else", what)
 		}
-		if strings.HasPrefix(storage, backup) {
+		if strings.HasPrefix(storage, place) {
 			return cli.Usagef("the store's own storage, %s, lies inside the backup: keep the two apart", what)
 		}
 	}

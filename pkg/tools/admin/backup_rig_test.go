@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -31,6 +32,16 @@ const (
 	firstSnapshot  = "20270101T014015Z"
 	secondSnapshot = "20270101T014025Z"
 )
+
+// These are parts of the format (pkg/format/snapshot/FORMAT.md).
+const (
+	chunksPrefix    = "chunks/"
+	snapshotsPrefix = "snapshots/"
+	leaseTTL        = 4 * time.Minute
+	leaseRenewal    = 10 * time.Second
+)
+
+func snapshotKey(name string) string { return snapshotsPrefix + name + ".gz" }
 
 var (
 	firstLines  = []string{"ann paid", "bob paid", "cid paid"}
@@ -146,7 +157,9 @@ func (r *rig) io() *cli.IO {
 
 // try runs a command line, and returns its exit code and all its output.
 func (r *rig) try(args ...string) (code int, output string) {
-	root := &cli.Command{Name: "logstore", Sub: []*cli.Command{BackupWith(r.openBucket), RestoreWith(r.openBucket)}}
+	root := &cli.Command{Name: "logstore", Sub: []*cli.Command{
+		BackupWith(r.openBucket), RestoreWith(r.openBucket), MigrateWith(r.openBucket),
+	}}
 	var out bytes.Buffer
 	o := r.io()
 	o.Stdout, o.Stderr = &out, &out
@@ -220,7 +233,7 @@ func (r *rig) lines(file string) (lines []string) {
 	require.NoError(r.t, err)
 	for _, name := range names {
 		c, _, err := b.Open(r.t.Context(), name)
-		if isLostOrDamaged(err) {
+		if fsck.FaultOf(err) != fsck.NoFault {
 			continue
 		}
 		require.NoError(r.t, err)

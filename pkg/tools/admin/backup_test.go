@@ -288,9 +288,10 @@ func TestBackupWithoutLeaseWritesNoSnapshot(t *testing.T) {
 func TestLeaseOfKilledRunEndsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		name := strings.Repeat("A", 26) + writingSuffix
+		name := strings.Repeat("A", 26) + ".write"
 		require.NoError(t, os.WriteFile(filepath.Join(r.dir, name), nil, 0o600))
-		require.NoError(t, putJSON(t.Context(), r.bucket("backup"), runsPrefix+name, leaseRecord{Directory: r.dir}))
+		lease := fmt.Appendf(nil, `{"directory":%q}`, r.dir)
+		require.NoError(t, r.bucket("backup").Put(t.Context(), "runs/"+name, lease))
 		args := []string{"backup", "-config.file=" + r.small("live"), "-to.config.file=" + r.config("backup")}
 		require.NotContains(t, r.run(cli.ExitOK, args...), "waiting")
 	})

@@ -80,7 +80,7 @@ func viewBucket(ctx context.Context, b *opened, progress func(int64)) (*bucketVi
 		v := byDay[n]
 		if v == nil {
 			p := &b.Periods[b.Periods.At(n*schema.MillisPerDay)]
-			v = &dayView{Day: dateOf(n), Store: p.Store, Schema: p.Schema.String(), Table: p.Table(n), Tenants: []tenantView{}}
+			v = &dayView{Day: fsck.Date(n), Store: p.Store, Schema: p.Schema.String(), Table: p.Table(n), Tenants: []tenantView{}}
 			byDay[n] = v
 		}
 		return v

@@ -50,7 +50,7 @@ func (s smallStore) flush(lines ...string) {
 	o, ctx := s.open(), s.t.Context()
 	name := o.NameOf(ref)
 	require.NoError(s.t, o.StoreOf(name).Bucket.Put(ctx, o.StoreOf(name).ChunkKey(name), object))
-	require.NoError(s.t, withIndex(ctx, o, "ingester", true, func(ix fsck.Index) error {
+	require.NoError(s.t, o.WithIndex(ctx, "ingester", func(ix fsck.Index) error {
 		return ix.Put(ctx, []schema.IndexEntry{{Ref: ref, Labels: stream}})
 	}))
 }

@@ -5,11 +5,13 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strings"
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/migrate"
 )
 
 // Rebuild returns the command `rebuild-index`.
@@ -76,7 +78,9 @@ type rebuilt struct {
 	// DeleteRequests is the number of delete requests that migrate copied.
 	DeleteRequests int `json:"delete_requests,omitempty"`
 	// State has the number of other objects of state that migrate copied, by their kind.
-	State copiedState `json:"state,omitempty"`
+	State map[string]int `json:"state,omitempty"`
+	// Plan has the decisions of migrate.
+	Plan *migrate.Plan `json:"plan,omitempty"`
 	// Verified and Differences are set by migrate -verify.
 	Verified    bool              `json:"verified,omitempty"`
 	Differences []fsck.Difference `json:"differences,omitempty"`
@@ -178,20 +182,16 @@ func removeDamaged(ctx context.Context, b *opened, old []fsck.Table, listing *fs
 	return nil
 }
 
-// withIndex calls fn with an index, and uploads its tables afterwards.
-func withIndex(ctx context.Context, b *opened, name string, write bool, fn func(ix fsck.Index) error) error {
-	if !write {
-		return fn(nil)
-	}
-	return b.WithIndex(ctx, name, fn)
-}
-
 func (r *rebuilt) write(o *cli.IO, asJSON bool) error {
 	r.Days = []dayCount{}
 	for _, k := range r.Counts.Keys() {
-		r.Days = append(r.Days, dayCount{dateOf(k.Day), k.Tenant, r.Counts[k]})
+		r.Days = append(r.Days, dayCount{fsck.Date(k.Day), k.Tenant, r.Counts[k]})
 	}
 	err := cli.Findings(o.Result(asJSON, r, r.writeText), len(r.Differences), "%s with differences", plural(int64(len(r.Differences)), "day"))
+	if p := r.Plan; p != nil && r.Written {
+		err = cli.Findings(err, p.Endangered, "the new store hides %s of the old one, and will delete them: to keep them, "+
+			"run logstore delete cancel there for %s", plural(int64(p.Endangered), "line"), strings.Join(p.EndangeredBy, ", "))
+	}
 	return cli.Findings(err, len(r.Skipped), "%s could not be read", plural(int64(len(r.Skipped)), "chunk"))
 }
 
@@ -209,7 +209,7 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	}
 	for _, d := range r.Differences {
 		fmt.Fprintf(&out, "differs: %s of %s: %d chunks with %d entries before, %d with %d now\n",
-			dateOf(d.Day), d.Tenant, d.From.Chunks, d.From.Entries, d.To.Chunks, d.To.Entries)
+			fsck.Date(d.Day), d.Tenant, d.From.Chunks, d.From.Entries, d.To.Chunks, d.To.Entries)
 	}
 	if len(r.Differences) > 0 {
 		fmt.Fprintln(&out, "If the new store has fewer entries, run the command again with -write. If it has more, these are its own\n"+
@@ -230,10 +230,23 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	} else {
 		out.count(int64(r.Withdrawn), "chunk", "of earlier runs to remove from the new index: merged or deleted since")
 	}
-	out.count(int64(r.DeleteRequests), "delete request", "copied")
-	r.State.describe(&out, r.Written)
+	if r.Written {
+		out.count(r.Repaired, "damaged chunk", "of the new store replaced")
+	} else {
+		out.count(r.Repaired, "damaged chunk", "of the new store to replace")
+	}
+	if r.Plan != nil {
+		out.plan(r.Plan, r.Written)
+	}
 	if r.Verified && len(r.Differences) == 0 {
-		fmt.Fprintln(&out, "verified: all days have the same chunks and entries on both sides")
+		out.WriteString("verified: all days have the same chunks and entries on both sides")
+		if r.Plan.LeftOut > 0 {
+			fmt.Fprintf(&out, ", apart from %s left out", plural(int64(r.Plan.LeftOut), "deleted line"))
+		}
+		if len(r.Skipped) > 0 {
+			fmt.Fprintf(&out, ", apart from %s", plural(int64(len(r.Skipped)), "skipped chunk"))
+		}
+		out.WriteString("\n")
 	}
 	return out.write(o)
 }

@@ -154,7 +154,7 @@ func (r *reclaiming) run(ctx context.Context, o *cli.IO) (*rebuilt, error) {
 	out := &rebuilt{Written: r.write}
 	show, end := progress(o, "reclaiming")
 	defer end()
-	err = withIndex(ctx, r.to, "reclaimed", r.write, func(ix fsck.Index) error {
+	copyAll := func(ix fsck.Index) (err error) {
 		copier := fsck.Copy{To: r.to.Bucket, Index: ix, Write: r.write, Parallel: r.parallel, Progress: show}
 		if out.Indexed, err = r.copy(ctx, copier, r.from, there); err != nil {
 			return err
@@ -170,9 +170,12 @@ func (r *reclaiming) run(ctx context.Context, o *cli.IO) (*rebuilt, error) {
 			return errors.New("a delete request was processed meanwhile: nothing is indexed; try again")
 		}
 		return err
-	})
-	switch {
-	case err != nil || !r.write:
+	}
+	if !r.write {
+		return out, copyAll(nil)
+	}
+	switch err := r.to.WithIndex(ctx, "reclaimed", copyAll); {
+	case err != nil:
 		return out, err
 	case len(out.Skipped) > 0:
 		o.Notef("the warning stays, because not all chunks could be read: try again, or end it with -give-up")
@@ -248,8 +251,7 @@ func (r *reclaiming) chunks(ctx context.Context) (there, here []fsck.Object, err
 		days = fsck.Days{From: min(days.From, schema.Day(from)), Through: max(days.Through, schema.Day(through))}
 	}
 
-	noProgress := func(int64, int64) {}
-	named, err := r.from.Indexed(ctx, days, noProgress)
+	named, err := r.from.Indexed(ctx, days, nil)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -274,7 +276,7 @@ func (r *reclaiming) chunks(ctx context.Context) (there, here []fsck.Object, err
 		}
 		wanted = live.Chunks
 	}
-	indexed, err := r.to.Indexed(ctx, days, noProgress)
+	indexed, err := r.to.Indexed(ctx, days, nil)
 	if err != nil {
 		return nil, nil, err
 	}

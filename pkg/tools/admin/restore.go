@@ -5,13 +5,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"slices"
-	"strings"
 
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
-	"logstore/pkg/objstore"
+	"logstore/pkg/tools/backup"
 	"logstore/pkg/tools/cli"
 )
 
@@ -22,20 +20,23 @@ Writes a snapshot into the storage that -config.file names. The backup is in DIR
 The storage must be empty, but may have other buckets or another schema than the original. Each chunk is checked while
 it is copied, and the index is written last. If the command is interrupted, run it again before you start the store.
 
-To bring some days into a store that has lines, restore into a spare directory or bucket, and copy the days from there
-with logstore migrate. The store from which the backup was taken then keeps its own delete requests and rules.
+To bring some days into a store that has lines, restore them into a spare directory or bucket with -from and -to, and
+copy them from there with logstore migrate. The store then keeps its own delete requests and rules. -from, -to and
+-tenant choose only the lines: the state of all tenants is always restored.
 
 Delete requests come back as they were at the time of the snapshot. The command lists those that are pending, and those
 that only later snapshots have. The exit code is 3 if a chunk is lost or damaged; all others are restored.
 
   logstore restore -config.file=loki.yaml /var/backups/logstore
-  logstore restore -config.file=loki.yaml -from.config.file=backup.yaml -snapshot=20260110T020000Z`
+  logstore restore -config.file=loki.yaml -from.config.file=backup.yaml -snapshot=20260110T020000Z
+  logstore restore -config.file=spare.yaml -from=2026-01-08 -to=2026-01-09 -tenant=acme /var/backups/logstore`
 
 // restoreCommand has the flags of the command `restore`.
 type restoreCommand struct {
 	target
-	fromFile string
-	snapshot string
+	fromFile  string
+	snapshot  string
+	selection backup.Selection
 }
 
 // Restore returns the command `restore`.
@@ -51,11 +52,16 @@ func RestoreWith(opener bucketset.Opener) *cli.Command {
 		Help:    restoreHelp,
 		Flags: func(set *flag.FlagSet) {
 			c.flags(set)
+			c.dayFlags(set)
 			set.StringVar(&c.fromFile, "from.config.file", "",
 				"configuration `file` that names the bucket of the backup")
 			set.StringVar(&c.snapshot, "snapshot", "",
 				"`name` of the snapshot, as backup -list shows it; default: the newest")
-			set.IntVar(&c.parallel, "parallel", 16, "maximum number of chunks copied in parallel")
+			set.Func("tenant", "`name` of a tenant whose lines are restored; may be repeated; default: all",
+				func(name string) error {
+					c.selection.Tenants = append(c.selection.Tenants, name)
+					return nil
+				})
 		},
 		Run: c.run,
 	}
@@ -79,35 +85,42 @@ func (c *restoreCommand) run(ctx context.Context, o *cli.IO, args []string) erro
 	if err := keepFilesPrivate(cfg); err != nil {
 		return err
 	}
-	r := &restoreRun{o: o, parallel: c.parallel}
-	if r.from, err = place.open("", false); err != nil {
+	if c.selection.Days, err = c.days(); err != nil {
 		return err
 	}
-	defer func() { _ = objstore.Close(r.from.Bucket) }()
-	names, err := r.from.requireSnapshots(ctx)
+	scratch, err := os.MkdirTemp("", "logstore-tool-")
 	if err != nil {
+		return fmt.Errorf("cannot make a temporary directory: %w", err)
+	}
+	defer os.RemoveAll(scratch)
+	deps := backup.RestoreDeps{Reporter: reporter{o}}
+	if deps.From, err = place.open(scratch, false); err != nil {
 		return err
 	}
-	chosen := len(names) - 1
-	if c.snapshot != "" {
-		if chosen = slices.Index(names, c.snapshot); chosen < 0 {
-			return cli.Usagef("%s has no snapshot %s, only %s", r.from.Name(), c.snapshot, strings.Join(names, ", "))
-		}
+	defer deps.From.Close()
+	// A wrong name creates no directory.
+	if _, _, err := deps.From.Choose(ctx, c.snapshot); err != nil {
+		return advise(err)
 	}
 
 	if err := createDirectories(cfg); err != nil {
 		return err
 	}
-	if r.to, err = c.open(o); err != nil {
+	to, err := c.open(o)
+	if err != nil {
 		return err
 	}
-	defer r.to.Close()
-	r.to.buckets.OnlyExisting, r.from.scratch = false, r.to.Dir
-	defer r.from.holdForReading(ctx)()
-	if err := r.run(ctx, names[chosen], names[chosen+1:]); err != nil {
+	defer to.Close()
+	to.buckets.OnlyExisting = false
+	if deps.To, err = to.store(); err != nil {
 		return err
 	}
-	return r.result.write(o, c.json)
+	settings := backup.RestoreConfig{Snapshot: c.snapshot, Selection: c.selection, Parallel: c.parallel}
+	result, err := backup.Restore(ctx, settings, deps)
+	if err != nil {
+		return advise(err)
+	}
+	return writeRestored(o, result, c.json)
 }
 
 // createDirectories creates the directories of the periods, which a new machine lacks.

@@ -1,19 +1,17 @@
 package admin
 
 import (
-	"io"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/tools/cli"
 )
 
 func TestMigrateTakesNoStateFromASnapshotOfTheDestination(t *testing.T) {
 	r := newRig(t)
 	copyTo := func(name string) {
-		o, to := r.io(), r.open(r.config(name))
-		o.Stdout, o.Stderr, to.buckets.OnlyExisting = io.Discard, io.Discard, false
-		_, err := migrate(t.Context(), o, r.open(r.config("spare")), to, 4, true, false)
-		require.NoError(t, err)
+		r.run(cli.ExitOK, "migrate", "-write", "-config.file="+r.config("spare"), "-to.config.file="+r.config(name))
 	}
 	dir := r.fixture()
 	r.restoreFixture("live", dir, "-snapshot="+firstSnapshot)

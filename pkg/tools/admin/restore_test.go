@@ -12,10 +12,11 @@ import (
 
 	"logstore/internal/testshort"
 	"logstore/pkg/deletes"
+	"logstore/pkg/tools/backup"
 	"logstore/pkg/tools/cli"
 )
 
-func (r *rig) restoreFixture(name, dir string, flags ...string) (result restoreResult) {
+func (r *rig) restoreFixture(name, dir string, flags ...string) (result backup.Restored) {
 	r.t.Helper()
 	args := []string{"restore", "-json", "-config.file=" + r.config(name), dir}
 	output := r.run(cli.ExitOK, append(args, flags...)...)

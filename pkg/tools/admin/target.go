@@ -73,8 +73,6 @@ type opened struct {
 	days    fsck.Days
 	cfg     *config.Config
 	buckets *bucketset.Buckets
-	// keepMatching is set for the destination of migrate -keep-matching.
-	keepMatching bool
 }
 
 // open opens the bucket of the configuration. Close removes its temporary files.
@@ -148,11 +146,10 @@ func (t *target) days() (fsck.Days, error) {
 		if d.text == "" {
 			continue
 		}
-		at, err := time.Parse(time.DateOnly, d.text)
-		if err != nil {
+		var err error
+		if *d.day, err = fsck.ParseDate(d.text); err != nil {
 			return days, cli.Usagef("%q is no day such as 2026-01-10", d.text)
 		}
-		*d.day = schema.Day(at.UnixMilli())
 	}
 	if days.From > days.Through {
 		return days, cli.Usagef("-from is after -to")
@@ -173,10 +170,11 @@ func progress(o *cli.IO, what string) (fn func(more, done int64), end func()) {
 	}, p.End
 }
 
-// dateOf formats the number of a day as a date.
-func dateOf(day int64) string {
-	return time.UnixMilli(day * schema.MillisPerDay).UTC().Format(time.DateOnly)
-}
+// reporter shows the notes and the progress of a job.
+type reporter struct{ *cli.IO }
+
+// Begin implements fsck.Reporter.
+func (r reporter) Begin(step string) (fsck.Progress, func()) { return progress(r.IO, step) }
 
 // localFile reports whether an argument is a file on this disk rather than a key of the bucket.
 func localFile(arg string) bool {

@@ -1,27 +1,30 @@
-package admin
+package backup
 
 import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/config"
+	"logstore/pkg/format/snapshot"
+	"logstore/pkg/objstore/filesystem"
 )
 
 // The fixture's processed request covers the stream and the time of a chunk of the second snapshot, but no line of it.
 func TestACopyWithoutAMatchingLineIsNotWithheld(t *testing.T) {
-	place := backupPlace{where: config.ObjectStore{Kind: config.KindFilesystem, Directory: newRig(t).fixture()}}
-	set, err := place.open(t.TempDir(), false)
+	const firstSnapshot, secondSnapshot = "20270101T014015Z", "20270101T014025Z"
+	fixture, err := filesystem.New(filesystem.Config{Directory: "../admin/testdata/backup-v1"})
 	require.NoError(t, err)
-	second, err := set.read(t.Context(), secondSnapshot)
+	set := NewSet(fixture, "", t.TempDir())
+	second, err := set.read(t.Context(), secondSnapshot, func(snapshot.Chunk) {})
 	require.NoError(t, err)
 	processed, err := processedIn(second)
 	require.NoError(t, err)
 
 	concerned := func(name string, open bool) (n int) {
-		snap, err := set.read(t.Context(), name)
+		var chunks []snapshot.Chunk
+		_, err := set.read(t.Context(), name, func(c snapshot.Chunk) { chunks = append(chunks, c) })
 		require.NoError(t, err)
-		for _, c := range snap.Chunks {
+		for _, c := range chunks {
 			opened, _, err := set.chunks.Open(t.Context(), set.chunks.NameOf(c.ChunkRef))
 			require.NoError(t, err)
 			if !open {

@@ -1,4 +1,4 @@
-package admin
+package backup
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/snapshot"
 	"logstore/pkg/model"
+	"logstore/pkg/store/fsck"
 )
 
 // The compactor cannot rewrite a chunk that is lost or damaged. It processes a delete request all the same, and the
@@ -19,7 +20,7 @@ type processedParts map[string][]*deletes.Filter
 
 // processedIn returns the processed parts of a snapshot.
 func processedIn(snap *snapshot.Snapshot) (processedParts, error) {
-	requests, err := deletes.RequestsIn(itemsOf(snap, deletesKind))
+	requests, err := deletes.RequestsIn(itemsOf(snap, fsck.DeletesKind))
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package admin
+package backup
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"logstore/internal/backoff"
 	"logstore/pkg/format/snapshot"
 	"logstore/pkg/objstore"
+	"logstore/pkg/store/fsck"
 )
 
 // Only one backup changes a destination at a time, and it prunes nothing while a restore or a verification reads.
@@ -46,22 +47,24 @@ type leaseRecord struct {
 	Host    string `json:"host"`
 	// Directory has the locked file, whose name is that of the lease.
 	Directory string `json:"directory"`
+	// Ended is set by a run that could not remove its lease.
+	Ended bool `json:"ended,omitempty"`
 }
 
 // lease is the lease of this run.
 type lease struct {
-	set    *backupSet
+	set    *Set
 	key    string
 	record leaseRecord
-	// release ends the renewals and removes the lease.
-	release func()
+	// release ends the renewals and removes the lease. It returns the error of the removal.
+	release func() error
 
 	mu      sync.Mutex
 	renewed time.Time
 }
 
 // takeLease writes a lease, and renews it until release is called.
-func (s *backupSet) takeLease(ctx context.Context, suffix string) (*lease, error) {
+func (s *Set) takeLease(ctx context.Context, suffix string) (*lease, error) {
 	name := rand.Text() + suffix
 	host, _ := os.Hostname() // The name is only for messages.
 	l := &lease{
@@ -85,13 +88,18 @@ func (s *backupSet) takeLease(ctx context.Context, suffix string) (*lease, error
 			_ = l.renew(renewing) // If the failures last, check reports them.
 		}
 	})
-	l.release = func() {
+	l.release = func() error {
 		stop()
 		renewals.Wait()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaseRenewal)
 		defer cancel()
-		_ = s.Delete(ctx, l.key) // A lease that stays expires.
+		err := s.bucket.Delete(ctx, l.key)
+		if err != nil {
+			l.record.Ended = true
+			_ = fsck.WriteRecord(ctx, s.bucket, l.key, l.record) // A lease that stays as it is expires.
+		}
 		_ = lock.Release()
+		return err
 	}
 	return l, nil
 }
@@ -102,7 +110,7 @@ func (l *lease) renew(ctx context.Context) error {
 	if err := l.check(); err != nil {
 		return err
 	}
-	if err := putJSON(ctx, l.set, l.key, l.record); err != nil {
+	if err := fsck.WriteRecord(ctx, l.set.bucket, l.key, l.record); err != nil {
 		return err
 	}
 	if err := l.check(); err != nil {
@@ -141,7 +149,7 @@ func (l *lease) rivals(ctx context.Context, suffix string) (rivals []rival, err 
 	// A listing that lags behind could also lack other leases, and the newest snapshot.
 	for began := time.Now(); own.Key == ""; {
 		others = nil
-		err := l.set.List(ctx, runsPrefix, func(info objstore.ObjectInfo) error {
+		err := l.set.bucket.List(ctx, runsPrefix, func(info objstore.ObjectInfo) error {
 			if info.Key == l.key {
 				own = info
 			} else if isLease(info.Key) && strings.HasSuffix(info.Key, suffix) {
@@ -160,21 +168,32 @@ func (l *lease) rivals(ctx context.Context, suffix string) (rivals []rival, err 
 		}
 	}
 
+	canDelete := true
 	for _, info := range others {
 		r, isDead := rival{ObjectInfo: info}, own.ModTime.Sub(info.ModTime) > leaseTTL
-		// A lease that cannot be read counts until it expires.
-		if record, _ := readVersioned[leaseRecord](ctx, l.set, info.Key); record != nil {
-			isLocal, isLocked := probeLock(filepath.Join(record.Directory, path.Base(info.Key)))
-			r.host, r.isAlive = record.Host, isLocked
-			isDead = isDead || isLocal && !isLocked
+		if !isDead {
+			isDead = r.hasEnded(ctx, l.set)
 		}
 		if !isDead {
 			rivals = append(rivals, r)
-		} else if err := l.set.Delete(ctx, info.Key); err != nil {
-			return nil, fmt.Errorf("cannot remove the lease of an interrupted run from %s: %w", l.set.Name(), err)
+		} else if canDelete {
+			// A lease that stays does no harm, and release reports a destination that refuses removals.
+			canDelete = l.set.bucket.Delete(ctx, info.Key) == nil
 		}
 	}
 	return rivals, nil
+}
+
+// hasEnded reads a lease, and reports whether its run is known to have ended. A lease that cannot be read counts until
+// it expires.
+func (r *rival) hasEnded(ctx context.Context, set *Set) bool {
+	record, _ := fsck.ReadRecord[leaseRecord](ctx, set.bucket, r.Key)
+	if record == nil {
+		return false
+	}
+	isLocal, isLocked := probeLock(filepath.Join(record.Directory, path.Base(r.Key)))
+	r.host, r.isAlive = record.Host, isLocked
+	return record.Ended || (isLocal && !isLocked)
 }
 
 // probeLock reports whether this machine has the file of a lease, and whether a process has locked it.
@@ -220,10 +239,23 @@ func (l *lease) awaitTurn(ctx context.Context, waiting func(host string)) error 
 
 // holdForReading keeps backups from pruning until release is called. A reader may lack the right to write. It then goes
 // without a lease, and reports the chunks that it misses.
-func (s *backupSet) holdForReading(ctx context.Context) (release func()) {
+func (s *Set) holdForReading(ctx context.Context) (release func()) {
 	l, err := s.takeLease(ctx, readingSuffix)
 	if err != nil {
 		return func() {}
 	}
-	return l.release
+	return func() { _ = l.release() }
+}
+
+// isIdle reports whether no run holds a lease, for a run that cannot write its own.
+func (s *Set) isIdle(ctx context.Context) bool {
+	err := s.bucket.List(ctx, runsPrefix, func(info objstore.ObjectInfo) error {
+		// Without a lease of this run, only the local clock can say whether another one has expired.
+		r := rival{ObjectInfo: info}
+		if !isLease(info.Key) || time.Since(info.ModTime) > time.Hour || r.hasEnded(ctx, s) {
+			return nil
+		}
+		return errors.New("a lease is held")
+	})
+	return err == nil
 }

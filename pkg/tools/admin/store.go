@@ -9,11 +9,21 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
+	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
 )
 
 // deletesOf reads the delete requests of a bucket.
 func deletesOf(ctx context.Context, b *opened) (*deletes.Store, error) {
+	s, err := b.store()
+	if err != nil {
+		return nil, err
+	}
+	return s.Requests, s.Requests.Refresh(ctx)
+}
+
+// store opens the state of the bucket's store.
+func (b *opened) store() (*fsck.Store, error) {
 	s, err := componentconfig.New(b.cfg, componentconfig.ThisHost())
 	if err != nil {
 		return nil, err
@@ -28,7 +38,7 @@ func deletesOf(ctx context.Context, b *opened) (*deletes.Store, error) {
 	}
 	cfg := s.Deletes
 	cfg.Directory = filepath.Join(b.Dir, "deletes")
-	store, err := deletes.New(cfg, deletes.Deps{
+	requests, err := deletes.New(cfg, deletes.Deps{
 		Bucket:     state.Deletes,
 		Limits:     overrides,
 		Registerer: prometheus.NewRegistry(),
@@ -36,7 +46,7 @@ func deletesOf(ctx context.Context, b *opened) (*deletes.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return store, store.Refresh(ctx)
+	return &fsck.Store{Bucket: b.Bucket, Homes: state.Homes(), Requests: requests, DeletesEnabled: b.cfg.Compactor.RetentionEnabled}, nil
 }
 
 // knowDeletes sets b.Deleted to the processed delete requests of the bucket. If they cannot be read, the command

@@ -1,0 +1,50 @@
+package admin
+
+import (
+	"errors"
+	"fmt"
+
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/backup"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/migrate"
+)
+
+// advice has what the command line adds to the errors of the packages backup and migrate, which know no flags.
+var advice = []struct {
+	cause   error
+	text    string
+	isUsage bool
+}{
+	{backup.ErrRefused, "", true},
+	{backup.ErrEmptySource, "; check -config.file, or flush a new store with -addr", true},
+	{backup.ErrNoBackup, " (is it mounted?); only a run without -existing begins a new one", false},
+	{backup.ErrBadSnapshot, "; -snapshot chooses another one", false},
+	{fsck.ErrUnfinishedRestore, ": run logstore restore again. If the store has new lines since, restore the missing " +
+		"days into a spare directory, migrate them, and remove the object __logstore__/restore.json", false},
+	{migrate.ErrSameTable, "", true},
+	{migrate.ErrUnknownPast, ". Run this command with -copy-deleted to copy such lines, or with -skip-deleted to " +
+		"leave them out", false},
+	{migrate.ErrUnknownOrigin, ". In either case, then run this command with -keep-matching", false},
+}
+
+// advise adds the flags that get past an error, and gives the error its exit code.
+func advise(err error) error {
+	if other, ok := errors.AsType[*migrate.OtherDaysError](err); ok {
+		if other.Days == fsck.AllDays {
+			return fmt.Errorf("%w: first run this command without -from and -to", err)
+		}
+		return fmt.Errorf("%w: first run this command with -from=%s -to=%s", err, fsck.Date(other.Days.From),
+			fsck.Date(other.Days.Through))
+	}
+	for _, a := range advice {
+		switch {
+		case !errors.Is(err, a.cause):
+		case a.isUsage:
+			err = cli.Usagef("%w%s", err, a.text)
+		default:
+			err = fmt.Errorf("%w%s", err, a.text)
+		}
+	}
+	return err
+}

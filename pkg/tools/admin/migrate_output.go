@@ -1,0 +1,115 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"logstore/pkg/ruler"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/migrate"
+)
+
+// migrated returns the output of a migration.
+func migrated(r *migrate.Result, cfg migrate.Config) *rebuilt {
+	out := &rebuilt{
+		Indexed:     r.Indexed,
+		Written:     cfg.Write,
+		Withdrawn:   r.Withdrawn,
+		State:       map[string]int{},
+		Plan:        &r.Plan,
+		Verified:    cfg.Verify,
+		Differences: r.Differences,
+	}
+	for _, s := range r.Plan.State {
+		switch {
+		case s.Action != migrate.Copy || len(s.Items) == 0:
+		case s.Kind != fsck.DeletesKind:
+			out.State[s.Kind] = len(s.Items)
+		case cfg.Write:
+			out.DeleteRequests = len(s.Items)
+		}
+	}
+	return out
+}
+
+// plan adds the decisions of a migration. Only a dry run shows those about each day.
+func (t *text) plan(p *migrate.Plan, isWritten bool) {
+	copied, removed, leftOut := "copied", "removed", "left out"
+	if !isWritten {
+		copied, removed, leftOut = "to copy", "to remove", "to leave out"
+		for _, day := range p.Days {
+			actions := append(actionsOf(day.Source, ""), actionsOf(day.Destination, " of the new store")...)
+			fmt.Fprintf(t, "plan for %s of %s: %s\n", day.Day, day.Tenant, strings.Join(actions, ", "))
+		}
+	}
+	t.count(int64(p.LeftOut), "line", leftOut+" that the new store has deleted by request; -copy-deleted copies them")
+	t.count(int64(p.Matching), "line", copied+" despite a processed delete request of the new store that matches them")
+	t.count(int64(p.Endangered), "line", copied+" that a pending delete request of the new store will delete")
+	t.count(int64(p.Removed), "line", removed+" from the new store, which the old one has deleted by request")
+
+	for _, s := range p.State {
+		items := func(keys []string, rest string) {
+			t.count(int64(len(keys)), stateNouns[s.Kind], rest+namesOf(s.Kind, keys))
+		}
+		switch s.Reason {
+		case migrate.NewerState:
+			items(s.Items, "of the snapshot left out, because the new store is in use; -take-state copies them")
+		case migrate.NoHome:
+			items(s.Items, "left behind, because the new configuration only reads rules from files; set "+
+				"ruler.storage.type to filesystem or to a bucket, and migrate again")
+		case migrate.DeletesDisabled:
+			t.WriteString("-write would be refused, because the delete requests need compactor.retention_enabled\n")
+		default:
+			t.count(int64(len(s.Items)), stateNouns[s.Kind], copied)
+			items(s.Removed, removed+" from the new store, as from the old one")
+			items(s.Conflicts, "left out, of which the new store has another version; -take-state replaces it")
+		}
+	}
+}
+
+// actionsOf describes counts of chunks.
+func actionsOf(counts map[migrate.Action]int, whose string) (actions []string) {
+	for _, action := range []migrate.Action{migrate.Copy, migrate.Keep, migrate.Clean, migrate.Drop} {
+		if n := int64(counts[action]); n > 0 {
+			actions = append(actions, fmt.Sprintf("%s %s%s", action, plural(n, "chunk"), whose))
+		}
+	}
+	return actions
+}
+
+// namesOf lists the first items of a kind, if people know them by their keys.
+func namesOf(kind string, keys []string) string {
+	const most = 10
+	var names []string
+	for _, key := range keys[:min(len(keys), most)] {
+		switch kind {
+		case fsck.DeletesKind:
+			names = append(names, key)
+		case fsck.RulesKind:
+			names = append(names, cli.OneLine(ruler.GroupName(key)))
+		default:
+			return ""
+		}
+	}
+	if len(keys) > most {
+		names = append(names, "...")
+	}
+	return ": " + strings.Join(names, ", ")
+}
+
+// noteRuleFiles prints a note if the old configuration has rule files that the new one does not read.
+func noteRuleFiles(ctx context.Context, o *cli.IO, from, to *opened) {
+	before, _, _ := from.cfg.RulerStore() // Both configurations are valid.
+	after, _, _ := to.cfg.RulerStore()
+	if before.SameBucket(after) {
+		return
+	}
+	if files, err := ruleFiles(ctx, from); err != nil {
+		o.Notef("cannot look for rule files: %v", err)
+	} else if len(files) > 0 {
+		o.Notef("%s not copied, such as %s: put rule files where the new configuration reads them",
+			plural(int64(len(files)), "rule file"), files[0])
+	}
+}

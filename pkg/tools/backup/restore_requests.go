@@ -1,0 +1,110 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"time"
+
+	"logstore/pkg/deletes"
+	"logstore/pkg/format/snapshot"
+	"logstore/pkg/store/fsck"
+)
+
+// RequestReview has the delete requests on which an operator has to decide after a restore.
+type RequestReview struct {
+	// Pending are not fully processed in the snapshot.
+	Pending []ReviewedRequest `json:"pending_delete_requests"`
+	// Later are only in later snapshots.
+	Later []ReviewedRequest `json:"later_delete_requests"`
+}
+
+// ReviewedRequest is a delete request in the output of a restore.
+type ReviewedRequest struct {
+	Tenant string `json:"tenant"`
+	ID     string `json:"id"`
+	Query  string `json:"query"`
+	Start  string `json:"start"`
+	End    string `json:"end"`
+	Status string `json:"status"`
+	// MissingFrom is the first later snapshot that lacks the request, which means that it was cancelled or removed.
+	MissingFrom string `json:"missing_from,omitempty"`
+}
+
+func reviewed(r *deletes.Request) ReviewedRequest {
+	return ReviewedRequest{
+		Tenant: r.Tenant,
+		ID:     r.ID,
+		Query:  r.Query,
+		Start:  time.Unix(0, r.First).UTC().Format(time.RFC3339Nano),
+		End:    time.Unix(0, r.Last).UTC().Format(time.RFC3339Nano),
+		Status: r.Status(),
+	}
+}
+
+// reviewRequests compares the delete requests of the snapshot with those of the later snapshots.
+func (r *restoreRun) reviewRequests(ctx context.Context, later []string) error {
+	requests, err := deletes.RequestsIn(itemsOf(r.snap, fsck.DeletesKind))
+	if err != nil {
+		return err
+	}
+	review := RequestReview{Pending: []ReviewedRequest{}, Later: []ReviewedRequest{}}
+	for i := range requests {
+		if requests[i].Status() != deletes.Processed {
+			review.Pending = append(review.Pending, reviewed(&requests[i]))
+		}
+	}
+
+	for _, name := range later {
+		snap, err := r.From.read(ctx, name, func(snapshot.Chunk) {})
+		if err == nil {
+			requests, err = deletes.RequestsIn(itemsOf(snap, fsck.DeletesKind))
+		}
+		if err != nil {
+			r.Notef("%v; its delete requests are not listed", err)
+			continue
+		}
+		for i := range requests {
+			request := reviewed(&requests[i])
+			if _, isRestored := r.snap.State[fsck.DeletesKind][request.key()]; !isRestored {
+				isOlderVersion := func(old ReviewedRequest) bool { return old.key() == request.key() }
+				review.Later = append(slices.DeleteFunc(review.Later, isOlderVersion), request)
+			}
+		}
+		for _, list := range [][]ReviewedRequest{review.Pending, review.Later} {
+			for i := range list {
+				if _, ok := snap.State[fsck.DeletesKind][list[i].key()]; !ok && list[i].MissingFrom == "" {
+					list[i].MissingFrom = name
+				}
+			}
+		}
+	}
+	r.result.RequestReview = review
+	return nil
+}
+
+// key returns the key of the request's item.
+func (r *ReviewedRequest) key() string { return r.Tenant + ":" + r.ID }
+
+// checkRequests returns an error if the restored lines could contradict the delete requests of the storage.
+func (r *restoreRun) checkRequests(ctx context.Context) error {
+	if r.result.DeleteRequests > 0 && r.snap.DeletesEnabled && !r.To.DeletesEnabled {
+		return refusef("the snapshot has delete requests, which this configuration would not carry out: set " +
+			"compactor.retention_enabled")
+	}
+	requests := r.To.Home(fsck.DeletesKind)
+	there, err := requests.Items(ctx)
+	if err != nil {
+		return err
+	}
+	deletes.OnlyRequests(there)
+	for key, item := range there {
+		if bytes.Equal(item.Body, r.snap.State[fsck.DeletesKind][key].Body) {
+			continue
+		}
+		return refusef("the storage is not empty: %s has the delete request %s, which the snapshot lacks or has in "+
+			"another state, so its lines could come back. Note the requests with logstore delete list, restore into "+
+			"empty storage, and create them again", requests.Name(), key)
+	}
+	return nil
+}

@@ -1,0 +1,162 @@
+package migrate
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"logstore/pkg/format/snapshot"
+	"logstore/pkg/objstore"
+	"logstore/pkg/store/fsck"
+)
+
+// recordKey is the key of the record, in the bucket of the newest period's index. The store does not read it.
+const recordKey = "__logstore__/migrations.json"
+
+// record is what a destination remembers of its sources (FORMAT.md).
+type record struct {
+	Version int      `json:"version"`
+	Sources []source `json:"sources"`
+}
+
+// source is an entry of the record.
+type source struct {
+	// Place is the uploader in the names of the index files that the last run wrote.
+	Place string `json:"place"`
+	// Store is the ID of the source's state, or that of the store whose snapshot it is. A bucket of Loki has none.
+	Store string `json:"store,omitempty"`
+	// Snapshot is the snapshot in that place whose state the destination has taken.
+	Snapshot string `json:"snapshot,omitempty"`
+	// Verdicts has the parts of the destination's requests whose verdict is not skipLines.
+	Verdicts map[string]verdict `json:"verdicts,omitempty"`
+}
+
+// is reports whether two entries describe one source. The IDs tell more than the places: a bucket can move, and another
+// store can take its place.
+func (s *source) is(other source) bool {
+	if s.Store != "" && other.Store != "" {
+		return s.Store == other.Store
+	}
+	return s.Place == other.Place
+}
+
+// history is the relation of the destination to the source.
+type history struct {
+	record
+	// recorded is the source's entry before this run, and now is that after it.
+	recorded source
+	now      source
+	// isOwnSnapshot is set if the verdicts follow from the IDs, and need no record.
+	isOwnSnapshot bool
+}
+
+// migratedFiles is a part of the name of each index file that a migration uploads.
+const migratedFiles = "migrated"
+
+// uploaderOf returns the name under which the index of a source is uploaded. A destination may have several sources.
+func uploaderOf(from *fsck.Bucket) string {
+	first := &from.Periods[0]
+	place := from.Index[0].Name() + first.TableKey(first.Table(0))
+	return fmt.Sprintf("%s-%016x", migratedFiles, xxhash.Sum64String(place))
+}
+
+// readHistory finds out whether the destination has had the source's lines, and decides on each of its requests.
+func (r *run) readHistory(ctx context.Context) error {
+	facts, err := r.readPast(ctx)
+	if err != nil {
+		return err
+	}
+	h, past := &r.history, decidePast(facts)
+	h.isOwnSnapshot, h.now.Verdicts = facts.isOwnSnapshot, map[string]verdict{}
+	for _, tenant := range tenantsOf(r.To) {
+		for _, f := range r.partsOfDestination(tenant) {
+			v := decidePart(partFacts{
+				past:        past,
+				recorded:    h.recorded.Verdicts[f.Part.Name()],
+				isProcessed: isProcessed(f),
+				isInSource:  r.inSource(f),
+				choice:      r.Deleted,
+			})
+			if v != skipLines {
+				h.now.Verdicts[f.Part.Name()] = v
+			}
+		}
+	}
+	return nil
+}
+
+func (r *run) readPast(ctx context.Context) (f pastFacts, err error) {
+	h := &r.history
+	h.now.Place = uploaderOf(r.From.Bucket)
+	if h.now.Store, err = r.From.ID(ctx); err != nil {
+		return f, err
+	}
+	// A migration may be the way to settle the state of the destination.
+	destination, err := r.To.ID(ctx)
+	if err != nil && r.To.Home(fsck.RetentionKind).Unsettled() == nil {
+		return f, err
+	}
+	if r.restored != nil {
+		other, err := r.To.Restored(ctx)
+		if err != nil {
+			return f, err
+		}
+		hasSameBackup := other != nil && other.Backup != "" && other.Backup == r.restored.Backup
+		h.now.Store, f.isSnapshot = r.restored.Store, true
+		f.isOwnSnapshot = hasSameBackup || (destination != "" && destination == r.restored.Store)
+	}
+
+	found, err := fsck.FindRecord[record](ctx, r.To.Bucket, recordKey)
+	if err != nil {
+		return f, fmt.Errorf("%w; without that object, the lines that the new store has deleted are left out", err)
+	}
+	if found != nil {
+		h.record = *found
+	}
+	f.hasTraces = r.copiedBefore != nil || r.chunks.hasFilesOfSource
+	for _, s := range h.Sources {
+		switch {
+		case s.is(h.now):
+			f.isRecorded, h.recorded = true, s
+		case s.Place == h.now.Place:
+			f.hasTraces = false // Another store has left them.
+		case s.Store == "" || h.now.Store == "":
+			f.isAlike = true
+		}
+	}
+	if h.recorded.Place == h.now.Place {
+		h.now.Snapshot = h.recorded.Snapshot
+	}
+
+	for _, request := range r.To.Requests.Requests("") {
+		_, inSource := r.requests[request.Tenant+":"+request.ID]
+		f.isAlike = f.isAlike || inSource
+	}
+	hasSameID := destination != "" && destination == h.now.Store
+	f.isAlike = f.isAlike || hasSameID || r.chunks.hasCommonChunks()
+	return f, nil
+}
+
+// writeHistory updates the destination's record. That comes before all other writes, so that a repeated run decides as
+// the interrupted one has.
+func (r *run) writeHistory(ctx context.Context) error {
+	h := &r.history
+	if h.isOwnSnapshot {
+		if h.now.Snapshot == "" {
+			return nil
+		}
+		h.now.Verdicts = h.recorded.Verdicts
+	}
+	isSame := h.now.Place == h.recorded.Place && h.now.Store == h.recorded.Store && h.now.Snapshot == h.recorded.Snapshot
+	if isSame && maps.Equal(h.now.Verdicts, h.recorded.Verdicts) {
+		return nil
+	}
+	updated := record{Version: snapshot.Version, Sources: append(slices.DeleteFunc(h.Sources, h.now.is), h.now)}
+	if err := fsck.WriteRecord(ctx, r.To.NewestIndex(), recordKey, updated); err != nil {
+		return err
+	}
+	return objstore.Sync(ctx, r.To.NewestIndex())
+}

@@ -1,0 +1,156 @@
+package migrate
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"logstore/pkg/deletes"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/snapshot"
+	"logstore/pkg/objstore/home"
+	"logstore/pkg/store/fsck"
+)
+
+// run is one migration.
+type run struct {
+	Config
+	Deps
+
+	// restored is the record of the restore that has filled the source, or nil.
+	restored *snapshot.Restore
+	// requests are the requests that this run copies, and copiedBefore are those that the last run saw. Both have the
+	// keys tenant:id. copiedBefore is nil if no run has finished.
+	requests     map[string]home.Item
+	copiedBefore map[string]string
+	receipts     *fsck.Receipts
+	// tables are all tables of the destination before this run.
+	tables []fsck.Table
+
+	history history
+	chunks  *chunkPlan
+	result  Result
+}
+
+// plan reads both stores, and makes all decisions. It writes nothing.
+func (r *run) plan(ctx context.Context) (err error) {
+	if r.restored, err = r.From.FinishedRestore(ctx); err != nil {
+		return err
+	}
+	if err := r.readRequests(ctx); err != nil {
+		return err
+	}
+	if r.receipts, err = r.From.Receipts(ctx, r.Days); err != nil {
+		return err
+	}
+	if r.tables, err = r.To.Tables(ctx, fsck.AllDays); err != nil {
+		return fmt.Errorf("cannot read the new index: %w", err)
+	}
+	if r.chunks, err = r.readChunks(ctx, r.Days); err != nil {
+		return err
+	}
+	if err := r.requireOtherTables(); err != nil {
+		return err
+	}
+	if err := r.readHistory(ctx); err != nil {
+		return err
+	}
+	if err := r.planState(ctx); err != nil {
+		return err
+	}
+	if err := r.chunks.planSource(ctx); err != nil {
+		return err
+	}
+	if err := r.chunks.planExtra(ctx); err != nil {
+		return err
+	}
+	if r.stateOf(fsck.DeletesKind).Action == Keep {
+		return nil
+	}
+	return r.requireAffectedDays(ctx)
+}
+
+// readRequests reads the requests of both sides, before the source's index is read. One that is processed meanwhile is
+// then copied as not processed. Each one that is copied as processed is known, and the index shows its effect.
+func (r *run) readRequests(ctx context.Context) (err error) {
+	source := r.From.Home(fsck.DeletesKind)
+	if r.requests, err = source.Items(ctx); err != nil {
+		return err
+	}
+	r.result.PendingRequests = deletes.OnlyRequests(r.requests)
+	if err := r.From.Requests.Refresh(ctx); err != nil {
+		return err
+	}
+	if err := r.To.Requests.Refresh(ctx); err != nil {
+		return err
+	}
+	r.copiedBefore, err = source.MigratedTo(ctx, r.To.Home(fsck.DeletesKind))
+	return err
+}
+
+func requestKey(f *deletes.Filter) string { return f.Part.Tenant + ":" + f.Part.ID }
+
+// copiedEarlier reports whether an earlier run has copied the request of a filter.
+func (r *run) copiedEarlier(f *deletes.Filter) bool { return r.copiedBefore[requestKey(f)] != "" }
+
+// inSource reports whether the source has the request of a filter.
+func (r *run) inSource(f *deletes.Filter) bool {
+	_, ok := r.requests[requestKey(f)]
+	return ok
+}
+
+// inDestination reports whether the destination has the request of a filter.
+func (r *run) inDestination(f *deletes.Filter) bool {
+	sameID := func(request deletes.Request) bool { return request.ID == f.Part.ID }
+	return slices.ContainsFunc(r.To.Requests.Requests(f.Part.Tenant), sameID)
+}
+
+// deletedBySource returns the parts that the source has processed, unless the destination has cancelled them.
+func (r *run) deletedBySource(tenant string) []*deletes.Filter {
+	return slices.DeleteFunc(r.From.Requests.Processed(tenant), func(f *deletes.Filter) bool {
+		return r.copiedEarlier(f) && !r.inDestination(f)
+	})
+}
+
+// partsOfDestination returns the destination's parts, unless the source has cancelled or processed them. If the source
+// has processed a part, too, its matching lines were pushed again.
+func (r *run) partsOfDestination(tenant string) []*deletes.Filter {
+	processed := map[string]bool{}
+	for _, f := range r.From.Requests.Processed(tenant) {
+		processed[f.Part.Name()] = true
+	}
+	parts := append(r.To.Requests.Processed(tenant), r.To.Requests.Unprocessed(tenant)...)
+	return slices.DeleteFunc(parts, func(f *deletes.Filter) bool {
+		return processed[f.Part.Name()] || (r.copiedEarlier(f) && !r.inSource(f))
+	})
+}
+
+// tenantsOf returns the tenants that have delete requests in a store.
+func tenantsOf(s *fsck.Store) (tenants []string) {
+	for _, request := range s.Requests.Requests("") {
+		tenants = append(tenants, request.Tenant)
+	}
+	slices.Sort(tenants)
+	return slices.Compact(tenants)
+}
+
+// requireOtherTables returns an error if a new table would have the key of an old one: nothing would be gained, and
+// readers of the old configuration would find it.
+func (r *run) requireOtherTables() error {
+	for i, c := range r.chunks.source.Chunks {
+		p, q := &r.From.Periods[r.From.Periods.At(c.From)], &r.To.Periods[r.To.Periods.At(c.From)]
+		isNewDay := i == 0 || schema.Day(c.From) != schema.Day(r.chunks.source.Chunks[i-1].From)
+		if isNewDay && p.Store == q.Store && r.sharesTable(c) {
+			return fmt.Errorf("both configurations have the table %s in %s: %w (logstore rebuild-index makes it anew)",
+				p.Table(schema.Day(c.From)), r.From.Index[r.From.Periods.At(c.From)].Name(), ErrSameTable)
+		}
+	}
+	return nil
+}
+
+// sharesTable reports whether both configurations look for a chunk's rows under one key.
+func (r *run) sharesTable(name schema.ChunkName) bool {
+	i, j := r.From.Periods.At(name.From), r.To.Periods.At(name.From)
+	p, q, day := &r.From.Periods[i], &r.To.Periods[j], schema.Day(name.From)
+	return r.From.Index[i].Name() == r.To.Index[j].Name() && p.TableKey(p.Table(day)) == q.TableKey(q.Table(day))
+}
