@@ -414,6 +414,7 @@ func (a *App) Run(ctx context.Context) error {
 	waiting.Go(func() { a.saveSchemaHistory(starting) })
 	waiting.Go(func() { a.findUncovered(starting) })
 	waiting.Go(func() { a.checkLokiWAL(starting) })
+	waiting.Go(func() { a.checkRestore(starting) })
 	a.logger.Info("logstore started", "version", a.build.Version, "http", srv.Addr(), "grpc", grpcAddr, "target", a.cfg.Target)
 	a.logPorts(srv.Addr(), grpcAddr)
 	parts.Wait(a.stopping.c)
