@@ -2,12 +2,14 @@ package home
 
 import (
 	"encoding/json"
+	"log/slog"
 	"os"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 )
 
@@ -331,6 +333,39 @@ func TestMigrateAgain(t *testing.T) {
 		there.restart(next, old)
 		there.requireSettled("kept", "new", "own")
 	})
+}
+
+func TestMigrationDecidesNoConflictByTime(t *testing.T) {
+	ctx, key := t.Context(), kind.Prefix+"a"
+	open := func(name string) *Home {
+		store := Store{Bucket: objstore.Prefixed(objstoretest.NewMemory(), name+"/")}
+		return New(Config{Name: kind.Name, Items: kind, Stores: []Store{store}}, slog.New(slog.DiscardHandler))
+	}
+	old, next := open("old"), open("next")
+	set := func(h *Home, body string) { require.NoError(t, h.Unwrap().Put(ctx, key, []byte(body))) }
+	migrate := func(from, to *Home, overwrite bool, want string) (conflicts []string) {
+		t.Helper()
+		items, err := from.Items(ctx)
+		require.NoError(t, err)
+		items[key] = Item{Body: items[key].Body, Changed: time.Now().Add(time.Hour)} // The bucket was copied.
+		m, err := from.Migrate(ctx, items, to, MigrateOptions{Write: true, Overwrite: overwrite})
+		require.NoError(t, err)
+		body, err := to.Unwrap().Get(ctx, key)
+		require.NoError(t, err)
+		require.Equal(t, want, string(body))
+		return m.Conflicts
+	}
+	set(old, "first")
+	require.Empty(t, migrate(old, next, false, "first"))
+	set(next, "second")
+	require.Empty(t, migrate(next, old, false, "second"), "the old store has not changed it since")
+
+	set(old, "ours")
+	set(next, "theirs")
+	for range 2 {
+		require.Equal(t, []string{key}, migrate(old, next, false, "theirs"))
+	}
+	require.Empty(t, migrate(old, next, true, "ours"))
 }
 
 func TestFormatsVersion1(t *testing.T) {

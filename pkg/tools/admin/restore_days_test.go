@@ -1,28 +1,143 @@
 package admin
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/snapshot"
 	"logstore/pkg/tools/cli"
 )
 
 func TestMigrateTakesNoStateFromASnapshotOfTheDestination(t *testing.T) {
 	r := newRig(t)
-	copyTo := func(name string) {
-		r.run(cli.ExitOK, "migrate", "-write", "-config.file="+r.config("spare"), "-to.config.file="+r.config(name))
-	}
 	dir := r.fixture()
 	r.restoreFixture("live", dir, "-snapshot="+firstSnapshot)
 	r.restoreFixture("spare", dir)
 	before := r.state(r.config("live"))
 	require.NotEqual(t, before, r.state(r.config("spare")))
 
-	copyTo("live")
+	r.migrate(cli.ExitOK, "live")
 	require.Equal(t, before, r.state(r.config("live")))
 	require.Subset(t, r.lines(r.config("live")), secondLines)
 
-	copyTo("other")
+	r.migrate(cli.ExitOK, "other")
 	require.Contains(t, r.state(r.config("other")), "deletes fake:567a509c")
+}
+
+// migrate copies the store "spare" into another one.
+func (r *rig) migrate(want int, to string, flags ...string) string {
+	r.t.Helper()
+	args := []string{"migrate", "-write", "-config.file=" + r.config("spare"), "-to.config.file=" + r.config(to)}
+	return r.run(want, append(args, flags...)...)
+}
+
+// remove deletes the objects of a bucket that have one of some prefixes.
+func (r *rig) remove(bucket string, prefixes ...string) {
+	for _, prefix := range prefixes {
+		for _, key := range r.keys(bucket, prefix) {
+			require.NoError(r.t, r.bucket(bucket).Delete(r.t.Context(), key))
+		}
+	}
+}
+
+func TestStateOfASnapshotGoesOnlyIntoAnUnusedStore(t *testing.T) {
+	const request = "deletes fake:567a509c"
+	for name, c := range map[string]struct {
+		// lost are the prefixes of what the store has lost, apart from all its state.
+		lost      []string
+		selection []string
+		isCopied  bool
+	}{
+		"it has the chunks":        {},
+		"it has only objects":      {lost: []string{"index/index_"}},
+		"it has only the index":    {lost: []string{"fake/"}},
+		"it has days not restored": {lost: []string{"index/index_20817"}, selection: []string{"-to=2026-12-30"}},
+		"it has lost everything":   {lost: []string{""}, isCopied: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			live := r.small("live")
+			r.remove("live", append(c.lost, "__logstore__/", "index/delete_requests", "rules/")...)
+			r.restoreFixture("spare", r.fixture(), c.selection...)
+			if output := r.migrate(cli.ExitOK, "live"); !c.isCopied {
+				require.Regexp(t, `delete requests of the snapshot left out.*-take-state.*fake:567a509c`, output)
+				require.NotContains(t, r.state(live), request)
+				r.migrate(cli.ExitOK, "live", "-take-state")
+			}
+			require.Contains(t, r.state(live), request)
+			require.NotContains(t, r.migrate(cli.ExitOK, "live"), "left out")
+		})
+	}
+}
+
+func TestInterruptedMigrationStillTakesTheStateOfASnapshot(t *testing.T) {
+	r := newRig(t)
+	r.small("spare")
+	r.intercept(func(bucket, method, key string) error {
+		if bucket == "live" && method == "put" && strings.HasPrefix(key, "index/delete_requests") {
+			return syscall.ENOSPC
+		}
+		return nil
+	})
+	r.migrate(cli.ExitFailure, "live")
+	r.intercept(nil)
+	require.NotEmpty(t, r.keys("live", "fake/"))
+	r.migrate(cli.ExitOK, "live")
+	require.Contains(t, r.state(r.config("live")), "deletes fake:567a509c")
+}
+
+func TestRestoreSomeDays(t *testing.T) {
+	r := newRig(t)
+	dir, spare := r.fixture(), r.config("spare")
+	refusal := r.run(cli.ExitUsage, "restore", "-config.file="+spare, dir, "-tenant=fake", "-tenant=typo")
+	require.Contains(t, refusal, "has no lines of tenant typo")
+	require.Contains(t, r.run(cli.ExitUsage, "restore", "-config.file="+spare, dir, "-to=2020-01-01"), "it has days")
+	require.Empty(t, r.keys("spare", ""))
+
+	day := []string{"-from=2026-12-31", "-to=2026-12-31", "-tenant=fake"}
+	require.EqualValues(t, 1, r.restoreFixture("spare", dir, day...).Chunks)
+	require.Len(t, r.keys("spare", "fake/"), 1)
+	require.Equal(t, []string{"bob paid", "cid paid"}, r.lines(spare))
+	require.Empty(t, r.keys("spare", "__logstore__/receipts/"), "a receipt would vouch for the other days")
+	require.True(t, r.restoreFixture("spare", dir, day...).AlreadyRestored)
+
+	require.EqualValues(t, 2, r.restoreFixture("spare", dir).Copied)
+	require.Equal(t, secondLines, r.lines(spare))
+	require.True(t, r.restoreFixture("spare", dir, day...).AlreadyRestored)
+}
+
+func TestUnfinishedRestoreIsNoSource(t *testing.T) {
+	r := newRig(t)
+	dir, spare, records := r.fixture(), r.config("spare"), 0
+	r.intercept(func(_, method, key string) error {
+		if method == "put" && key == snapshot.RestoreKey {
+			if records++; records > 1 {
+				return syscall.ENOSPC
+			}
+		}
+		return nil
+	})
+	r.run(cli.ExitFailure, "restore", "-config.file="+spare, dir)
+	r.intercept(nil)
+	require.Contains(t, r.migrate(cli.ExitFailure, "live"), "run logstore restore again")
+	require.Contains(t, r.run(cli.ExitFailure, "backup", "-config.file="+spare, dir), "has not finished")
+
+	// A restore that had to leave out a chunk has finished all the same.
+	r.remove("spare", "")
+	chunks, err := filepath.Glob(filepath.Join(dir, chunksPrefix, "*/*/*a5165da6"))
+	require.NoError(t, err)
+	require.NoError(t, os.Remove(chunks[0]))
+	r.run(cli.ExitFindings, "restore", "-config.file="+spare, dir)
+	r.migrate(cli.ExitOK, "live")
+
+	earlierRelease := []byte(`{"version":1,"snapshot":"` + secondSnapshot + `","complete":false}`)
+	require.NoError(t, r.bucket("spare").Put(t.Context(), snapshot.RestoreKey, earlierRelease))
+	r.backup(cli.ExitOK, spare)
+	r.remove("spare", "index/index_")
+	r.migrate(cli.ExitFailure, "live")
 }
