@@ -36,6 +36,25 @@ var release9722fda6 = release{
 	questions:  questions545bb4e0,
 	state:      state545bb4e0,
 	last:       last545bb4e0,
+	restored:   restored9722fda6,
+}
+
+func restored9722fda6(s *store) {
+	s.labels()
+	s.query("lines by day, acme", acme, eachSeries, linesByDay, "step", daily)
+	s.query("lines by day, beta", beta, eachSeries, linesByDay, "step", daily)
+	s.query("structured metadata", acme, eachLine, `{app="api"} | user="3" |= "level=error" |= "call 5"`)
+	s.query("three chunks of one timestamp", acme, `.data.result | map(.values[][1])`, `{app="ties"}`)
+	s.query("the deleted line of a lost chunk", caller{operator, "lost"}, countOfEachText, `{app="job"}`)
+	s.query("expired lines", mistyped, lines, `{app="web"}`)
+	s.query("tiny chunks", jobs, eachSeries, `sum by (worker) (count_over_time({app="job"} [1d]))`, "step", daily)
+	s.deletedLines()
+	s.movedState("")
+	s.ask("how far delete requests are", acme, `map([.query, .status]) | sort`, "/loki/api/v1/delete")
+	s.ask("rules of another tenant", beta, wholeText, "/loki/api/v1/rules")
+	s.allLines("acme", "web", "api", "proxy", "followed")
+	s.allLines("beta", "web")
+	s.allLines("small-9", "shared")
 }
 
 // TestReleasedInterruptedCopy goes back to the directory from which 0.11.0 was copying two rule groups, and deletes one

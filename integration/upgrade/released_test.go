@@ -41,6 +41,8 @@ type release struct {
 	state func(*store)
 	// last has the steps that change the data for good.
 	last func(*store)
+	// restored has the questions to a store that was restored from the newest snapshot of the release's backup.
+	restored func(*store)
 }
 
 func (r *release) path(name string) string { return filepath.Join("testdata", r.commit, name) }
