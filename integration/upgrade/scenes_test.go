@@ -33,6 +33,8 @@ var scenes = []scene{
 	{"strict-reads", &release5ba9b0f4, playStrictReads},
 	{"unsettled-state", &release5ba9b0f4, playUnsettledState},
 	{"export", &release545bb4e0, playExport},
+	{"backup", &release9722fda6, playBackup},
+	{"migrate", &release9722fda6, playMigrate},
 }
 
 const (
