@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Backs up a bucket of small chunks to a directory twice, with logstore backup and with rclone copy. Linux only."""
+"""Backs up, verifies, restores and migrates a bucket of small chunks, beside a release or rclone. Linux only."""
 import argparse
+import json
 import os
+import pathlib
 import subprocess
 import sys
 import time
@@ -13,7 +15,7 @@ from recent import HOUR, SECOND
 from stores import Logstore, print_header, print_row, program
 
 STREAMS_OF_PUSH = 500
-DAYS = 10
+DAYS = 60
 PARALLEL = 16
 
 
@@ -22,10 +24,11 @@ def fill(store: Logstore, chunks: int) -> None:
     store.start()
     for day in range(DAYS, 0, -1):
         at = (int(time.time()) - day * 24 * HOUR) * SECOND
-        for first in range(0, chunks // DAYS, STREAMS_OF_PUSH):
+        streams = (chunks + day - 1) // DAYS
+        for first in range(0, streams, STREAMS_OF_PUSH):
             store.push(encode_streams(
                 (f'{{pod="pod-{n}"}}', [encode_entry((at + k, os.urandom(40).hex())) for k in range(10)])
-                for n in range(first, min(chunks // DAYS, first + STREAMS_OF_PUSH))
+                for n in range(first, min(streams, first + STREAMS_OF_PUSH))
             ))
         store.flush()
     store.stop()
@@ -44,10 +47,29 @@ def measure(name: str, bucket: Bucket, command: list[str]) -> None:
     print_row(name, seconds, user + system, round(peak_kb / 1024), of_chunks, len(requests) - of_chunks)
 
 
+def commands(binary: str, source: pathlib.Path, directory: pathlib.Path, other: Bucket) -> dict[str, list[str]]:
+    """Returns the runs of a build. The restore and the migration write to the other bucket."""
+    config = json.loads(source.read_text())
+    config["common"]["storage"]["s3"]["endpoint"] = f"127.0.0.1:{other.server_port}"
+    directory.mkdir()
+    destination, backup = directory / "destination.yaml", str(directory / "backup")
+    destination.write_text(json.dumps(config))
+    migrate = [binary, "migrate", f"-config.file={source}", f"-to.config.file={destination}", "-write"]
+    return {
+        "backup": [binary, "backup", f"-config.file={source}", backup],
+        "backup again": [binary, "backup", f"-config.file={source}", backup],
+        "backup -verify": [binary, "backup", "-verify", backup],
+        "restore": [binary, "restore", f"-config.file={destination}", backup],
+        "migrate": migrate,
+        "migrate again": migrate,
+    }
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("logstore", type=program)
-    parser.add_argument("rclone", type=program)
+    parser.add_argument("--release", type=program)
+    parser.add_argument("--rclone", type=program)
     parser.add_argument("--chunks", type=int, nargs="+", default=[10_000, 100_000])
     parser.set_defaults(schema="v11", memory=0)
     args = parser.parse_args()
@@ -60,16 +82,22 @@ def main() -> None:
             })
             fill(store, chunks)
             config = store.members[0].directory / "config.yaml"
+            other = Bucket()
+            other.requests = store.bucket.requests
+            for build, binary in ("this build", args.logstore), ("release", args.release):
+                if not binary:
+                    continue
+                for name, command in commands(binary, config, pathlib.Path(run.directory) / build, other).items():
+                    if name in ("restore", "migrate"):
+                        other.remove("")
+                    measure(f"{chunks:,} chunks, {name}, {build}", store.bucket, [*command, f"-parallel={PARALLEL}"])
             source = (f":s3,provider=Other,endpoint='http://127.0.0.1:{store.bucket.server_port}',list_version=2,"
                       "access_key_id=key,secret_access_key=secret:logs")
             # The last three flags spare rclone a listing of each directory and a HEAD request for each object.
             rclone = [args.rclone, "copy", "--config=", f"--transfers={PARALLEL}", source, f"{run.directory}/rclone",
                       "--fast-list", "--use-server-modtime", "--s3-no-head-object"]
-            backup = [args.logstore, "backup", f"-config.file={config}", f"-parallel={PARALLEL}",
-                      f"{run.directory}/backup"]
-            for turn in "first", "second":
-                measure(f"{chunks:,} chunks, `logstore backup`, {turn} run", store.bucket, backup)
-                measure(f"{chunks:,} chunks, `rclone copy`, {turn} run", store.bucket, rclone)
+            for name in ("rclone copy", "rclone copy again") if args.rclone else ():
+                measure(f"{chunks:,} chunks, {name}", store.bucket, rclone)
 
 
 if __name__ == "__main__":

@@ -44,6 +44,7 @@ spec:
               image: REGISTRY/logstore:TAG
               args:
                 - backup
+                - -existing
                 - -config.file=/etc/logstore/loki.yaml
                 - -config.expand-env
                 - -addr=http://logstore:3100

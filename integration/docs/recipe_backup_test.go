@@ -162,7 +162,10 @@ func TestBackupCronJobs(t *testing.T) {
 
 	r.store.Start()
 	r.push("app=shop", time.Minute, "order paid")
-	r.run("logstore " + inPod.Replace(strings.Join(jobs[0], " ")))
+	nightly := "logstore " + inPod.Replace(strings.Join(jobs[0], " "))
+	r.run("! " + nightly)
+	r.run(harness.Expand(nightly, " -existing", ""))
+	r.run(nightly)
 	r.stop()
 
 	r.run("rm -r data")

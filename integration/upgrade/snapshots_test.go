@@ -80,7 +80,11 @@ func TestReleasedSnapshots(t *testing.T) {
 			// The backup also knows the store that the release has restored, and the original store. The last run
 			// removes the release's snapshots, and must keep those of their chunks that it still needs.
 			s.addSnapshot(filepath.Join(s.dir, "restored"))
-			s.addSnapshot(s.dir, "-keep=1")
+			// The original store lacks the new line, so the snapshot with that line stays until it is given up.
+			held := s.addSnapshot(s.dir, "-keep=1")
+			require.Equal(t, "true\n", s.jq(`[.lost_days[].tenant] == ["acme"]`, held), held)
+			require.Len(t, s.snapshots(), 2)
+			s.addSnapshot(s.dir, "-keep=1", "-accept-loss")
 			require.Len(t, s.snapshots(), 1)
 			require.NotContains(t, released, s.snapshots()[0])
 			s.requireIntactBackup()

@@ -15,9 +15,13 @@
 //     when it is indexed.
 //   - Copy: indexes chunks again, and can copy their objects to another bucket. The chunks are all chunk objects of the
 //     bucket (Bucket.List), or those that another index references (Bucket.Indexed).
+//   - Contents: the chunks that a table references now. Bucket.ChunksOf is their only reader (live_table.go).
+//   - Fault: why one chunk cannot be read from a store that works (unreadable.go).
+//   - ChunkSet: chunks that are compared with others by their lines.
+//   - Store: a Bucket with the state of its store, as a backup or a migration needs it.
 //   - LokiWAL: a write-ahead log that Loki has left, whose lines the bucket may lack.
 //
-// The package writes to a bucket only in Copy: chunks, and into the Index that a caller passes in.
+// The package writes to a bucket only in Copy, WithIndex, Receipts.CopyTo and WriteRecord.
 //
 // A live bucket changes while it is read. So an object that is missing is looked up once more before it is reported. A
 // chunk that is younger than Options.Grace need not be in the index yet. Memory grows by 8 bytes for each row and each

@@ -25,10 +25,13 @@ Reads every index table and every chunk of the days and reports
   not-indexed     a chunk is in the bucket and no table of a day that it touches names it, unless all of its
                   entries are in others or were deleted
   missing-rows    a chunk is named, but rows that lead to it are missing
-  damaged-chunk   a chunk is not what its key and its checksums say
+  damaged-chunk   a chunk is not what its key and its checksums say, is archived, or cannot be read from its disk
   damaged-index   an index file cannot be read
   bad-row         a row of an index file cannot be read
   other-bucket    a member has written lines to another bucket, and has been started with this one since
+
+To bring missing and damaged chunks back from a backup, run logstore restore for their days into a spare directory, and
+then logstore migrate.
 
 It is read-only. Chunks younger than -grace may lack their index rows: a running store uploads these up to a quarter of
 an hour after the chunks.
@@ -97,6 +100,9 @@ func writeReportText(o *cli.IO, r *fsck.Report) error {
 	out.count(int64(r.Others), "other object", "no part of the store's data")
 	if r.ProblemsAll == 0 {
 		out.WriteString("no problem found\n")
+	}
+	if r.ByKind[fsck.MissingObject]+r.ByKind[fsck.DamagedChunk] > 0 {
+		out.WriteString("If you have a backup, logstore restore and logstore migrate bring the chunks back: see \"Restore some days\" in docs/backup.md.\n")
 	}
 	return out.write(o)
 }
