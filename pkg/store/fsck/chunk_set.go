@@ -139,7 +139,8 @@ func (s ChunkSet) Subtract(
 	ctx context.Context, other ChunkSet, filters Deletions, parallel int, fn func(schema.ChunkName, Lines) error,
 ) error {
 	streams := s.ByStream()
-	others := other.Where(func(name schema.ChunkName) bool { return streams[StreamOf(name.ChunkRef)] != nil }).ByStream()
+	isOfStreams := func(name schema.ChunkName) bool { return streams[StreamOf(name.ChunkRef)] != nil }
+	others := other.Where(isOfStreams).ByStream()
 	var mu sync.Mutex
 	return InParallel(ctx, parallel, slices.Collect(maps.Keys(streams)), func(ctx context.Context, id StreamID) error {
 		unread, loaded := others[id], map[schema.ChunkName]Lines{}

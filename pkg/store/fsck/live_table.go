@@ -124,7 +124,8 @@ func (b *Bucket) EachTable(ctx context.Context, days Days, progress Progress, fn
 		if err != nil {
 			return err
 		}
-		contents.Chunks = slices.DeleteFunc(contents.Chunks, func(n schema.ChunkName) bool { return !days.Touch(n.ChunkRef) })
+		isOfOtherDays := func(name schema.ChunkName) bool { return !days.Touch(name.ChunkRef) }
+		contents.Chunks = slices.DeleteFunc(contents.Chunks, isOfOtherDays)
 		if err := fn(contents); err != nil {
 			return err
 		}

@@ -40,7 +40,8 @@ func TestDirectoriesOfANASAreNoData(t *testing.T) {
 func TestBackupWithAKeyThatCannotDelete(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		args := []string{"backup", "-keep=2", "-config.file=" + r.small("live"), "-to.config.file=" + r.config("backup")}
+		source := r.small("live")
+		args := []string{"backup", "-keep=2", "-config.file=" + source, "-to.config.file=" + r.config("backup")}
 		r.intercept(func(_, method, _ string) error {
 			if method == "delete" {
 				return errors.New("AccessDenied")

@@ -40,7 +40,8 @@ func (t *text) snapshot(s *backup.Summary, outcome string) {
 // lostDays adds a line for each lost day.
 func (t *text) lostDays(days []snapshot.LostDay) {
 	for _, day := range days {
-		fmt.Fprintf(t, "lost from the store: %s of tenant %s, which snapshot %s has\n", day.Day, day.Tenant, day.Snapshot)
+		fmt.Fprintf(t, "lost from the store: %s of tenant %s, which snapshot %s has\n",
+			day.Day, day.Tenant, day.Snapshot)
 	}
 }
 

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/snapshot"
+	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
 )
 
@@ -140,4 +142,36 @@ func TestUnfinishedRestoreIsNoSource(t *testing.T) {
 	r.backup(cli.ExitOK, spare)
 	r.remove("spare", "index/index_")
 	r.migrate(cli.ExitFailure, "live")
+}
+
+// TestRestoredStoreMovesWithItsState has two configurations with one directory of rules, as the move to S3 has.
+func TestRestoredStoreMovesWithItsState(t *testing.T) {
+	r := newRig(t)
+	for _, name := range []string{"old", "new"} {
+		text := fmt.Sprintf("common: {path_prefix: %q}\ncompactor: {retention_enabled: true}\n"+
+			"storage_config: {filesystem: {directory: %q}}\n", r.dir+"/data", r.dir+"/"+name)
+		require.NoError(t, os.WriteFile(r.dir+"/"+name+".yml", []byte(text), 0o600))
+		require.NoError(t, os.Mkdir(r.dir+"/"+name, 0o700))
+	}
+	r.run(cli.ExitOK, "restore", "-config.file="+r.dir+"/old.yml", r.fixture())
+	r.run(cli.ExitOK, "migrate", "-write", "-config.file="+r.dir+"/old.yml", "-to.config.file="+r.dir+"/new.yml")
+	require.Contains(t, r.state(r.dir+"/new.yml"), "deletes fake:567a509c")
+}
+
+// TestSnapshotRemovesNoLineThatItLacks restores two selections into one spare place. An old request matches the lines.
+func TestSnapshotRemovesNoLineThatItLacks(t *testing.T) {
+	n := newNightly(t)
+	n.flush(5, "trial", 0, "hello")
+	n.request(`{app=~".+"}`)
+	n.smallStore.compact()
+	n.fill()
+	before := n.lines(n.file)
+	n.dropIndex(5)
+	n.dropIndex(1)
+	for _, selection := range []string{"-to=", "-from="} {
+		n.remove("spare", "")
+		n.restore(cli.ExitOK, "spare", selection+fsck.Date(n.today-3))
+		n.run(cli.ExitOK, "migrate", "-write", "-config.file="+n.config("spare"), "-to.config.file="+n.file)
+	}
+	require.Equal(t, before, n.lines(n.file))
 }

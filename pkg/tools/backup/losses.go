@@ -128,12 +128,13 @@ func (c *comparison) currentAround(day int64) map[string][]*entry {
 	for _, e := range c.chunks.where(day, func(e *entry) bool { return e.has(earlier) }) {
 		days = days.With(e.ChunkRef)
 	}
+	isAround := func(e *entry) bool { return e.has(current) && days.Touch(e.ChunkRef) }
 	byTenant := map[string][]*entry{}
 	for _, other := range c.chunks.sortedDays() {
 		if other > days.Through {
 			break
 		}
-		for _, e := range c.chunks.where(other, func(e *entry) bool { return e.has(current) && days.Touch(e.ChunkRef) }) {
+		for _, e := range c.chunks.where(other, isAround) {
 			byTenant[e.Tenant] = append(byTenant[e.Tenant], e)
 		}
 	}

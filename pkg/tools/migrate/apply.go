@@ -32,7 +32,8 @@ func (r *run) apply(ctx context.Context) (err error) {
 		Progress:  progress,
 	}
 	if !r.Write {
-		copier.IsNew = func(name schema.ChunkName) bool { return !r.chunks.isNamed(name) }
+		// A verification reads the destination's objects anyway.
+		copier.IsNew = func(name schema.ChunkName) bool { return r.Verify || !r.chunks.isNamed(name) }
 		r.result.Indexed, err = copier.Run(ctx, r.chunks.source.Chunks)
 		return err
 	}
@@ -103,24 +104,32 @@ func (r *run) removeStale(ctx context.Context, indexed *indexedChunks) error {
 	maps.DeleteFunc(r.chunks.stale, func(ref model.ChunkRef, _ withdrawal) bool { return indexed.has(ref) })
 	for _, t := range r.tables {
 		due := time.Now().Add(r.DeleteDelay)
-		marked, isAffected := marks.NewWriter(r.To.Index[t.Period], marks.Replaced, t.Name, due), false
+		marked := marks.NewWriter(r.To.Index[t.Period], marks.Replaced, t.Name, due)
+		var isAffected, hasDeletedLines bool
 		for ref, w := range r.chunks.stale {
 			if (fsck.Days{From: t.Day, Through: t.Day}).Touch(ref) {
 				marked.Add(w.Mark)
-				isAffected = true
+				isAffected, hasDeletedLines = true, hasDeletedLines || w.lines > 0
 			}
 		}
 		if !isAffected {
 			continue
 		}
-		if err := r.replaceTable(ctx, &t, marked, indexed); err != nil {
+		err := r.replaceTable(ctx, &t, marked, indexed)
+		if errors.Is(err, errUnreadable) && !hasDeletedLines {
+			r.Notef("the new table %s keeps its replaced chunks, whose lines queries return only once: %v", t.Name, err)
+		} else if err != nil {
 			return fmt.Errorf("cannot take replaced chunks out of the new table %s: %w", t.Name, err)
 		}
 	}
 	return nil
 }
 
-var errChanged = errors.New("the new store has changed the table meanwhile; stop that store, or try again")
+var (
+	errChanged = errors.New("the new store has changed the table meanwhile; stop that store, or try again")
+	// errUnreadable means that only the old files of a table name a chunk.
+	errUnreadable = errors.New("repair the new bucket with logstore rebuild-index")
+)
 
 // replaceTable indexes the chunks of a table that stay, and deletes the files that the table had before this run.
 func (r *run) replaceTable(ctx context.Context, t *fsck.Table, marked *marks.Writer, indexed *indexedChunks) error {
@@ -140,8 +149,7 @@ func (r *run) replaceTable(ctx context.Context, t *fsck.Table, marked *marks.Wri
 	// These files get another name than those of the source, because their chunks may be the destination's own.
 	_, err = copier.Upload(ctx, staying, r.To.Bucket, "rebuilt", func(out *fsck.Indexed) error {
 		if len(out.Skipped) > 0 {
-			return fmt.Errorf("chunk %s: %s; repair the new bucket with logstore rebuild-index",
-				out.Skipped[0].Key, out.Skipped[0].Error)
+			return fmt.Errorf("chunk %s: %s; %w", out.Skipped[0].Key, out.Skipped[0].Error, errUnreadable)
 		}
 		// The upload would undo a delete request that the destination has processed since.
 		now, err := r.To.LiveChunks(ctx, staying)

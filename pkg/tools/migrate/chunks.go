@@ -219,7 +219,8 @@ func (p *chunkPlan) planSourceChunk(ctx context.Context, name schema.ChunkName, 
 		})
 	}
 	if isNamed && (action == Clean || action == Drop) {
-		p.stale[name.ChunkRef] = withdrawal{Mark: marks.Mark{Series: schema.SeriesIDOf(lines.Chunk.Labels), Name: there}}
+		mark := marks.Mark{Series: schema.SeriesIDOf(lines.Chunk.Labels), Name: there}
+		p.stale[name.ChunkRef] = withdrawal{Mark: mark}
 	}
 	return nil
 }

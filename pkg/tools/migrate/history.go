@@ -150,8 +150,8 @@ func (r *run) writeHistory(ctx context.Context) error {
 		}
 		h.now.Verdicts = h.recorded.Verdicts
 	}
-	isSame := h.now.Place == h.recorded.Place && h.now.Store == h.recorded.Store && h.now.Snapshot == h.recorded.Snapshot
-	if isSame && maps.Equal(h.now.Verdicts, h.recorded.Verdicts) {
+	isSame := h.now.Place == h.recorded.Place && h.now.Store == h.recorded.Store
+	if isSame && h.now.Snapshot == h.recorded.Snapshot && maps.Equal(h.now.Verdicts, h.recorded.Verdicts) {
 		return nil
 	}
 	updated := record{Version: snapshot.Version, Sources: append(slices.DeleteFunc(h.Sources, h.now.is), h.now)}

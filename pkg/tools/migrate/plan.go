@@ -64,9 +64,6 @@ func (r *run) plan(ctx context.Context) (err error) {
 	if err := r.chunks.planExtra(ctx); err != nil {
 		return err
 	}
-	if r.stateOf(fsck.DeletesKind).Action == Keep {
-		return nil
-	}
 	return r.requireAffectedDays(ctx)
 }
 
@@ -107,6 +104,10 @@ func (r *run) inDestination(f *deletes.Filter) bool {
 
 // deletedBySource returns the parts that the source has processed, unless the destination has cancelled them.
 func (r *run) deletedBySource(tenant string) []*deletes.Filter {
+	// Requests that stay behind remove nothing. Nor does a line count as deleted because a restore has left it out.
+	if r.stateOf(fsck.DeletesKind).Action == Keep || (r.restored != nil && r.restored.Selection != "") {
+		return nil
+	}
 	return slices.DeleteFunc(r.From.Requests.Processed(tenant), func(f *deletes.Filter) bool {
 		return r.copiedEarlier(f) && !r.inDestination(f)
 	})

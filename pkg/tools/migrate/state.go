@@ -53,14 +53,21 @@ func (r *run) stateOf(kind string) StatePlan {
 // isUsed reports whether the destination has state that people have made, or chunks of the source's snapshot. A store
 // writes its retention and its alerts by itself, also into a bucket that was just emptied.
 func (r *run) isUsed(ctx context.Context) (bool, error) {
-	if len(r.To.Requests.Requests("")) > 0 || r.chunks.hasCommonChunks() {
+	if r.chunks.hasCommonChunks() {
 		return true, nil
 	}
-	for _, kind := range []string{fsck.RulesKind, fsck.SavedQueriesKind} {
-		if h := r.To.Home(kind); h != nil {
-			if items, err := h.Items(ctx); err != nil || len(items) > 0 {
-				return true, err
-			}
+	for _, kind := range []string{fsck.DeletesKind, fsck.RulesKind, fsck.SavedQueriesKind} {
+		to, from := r.To.Home(kind), r.From.Home(kind)
+		if to == nil {
+			continue
+		}
+		items, err := to.Items(ctx)
+		if err != nil {
+			return false, fmt.Errorf("cannot read the state of the new store: %w", err)
+		}
+		// Both configurations of a store that moves may still lead to one directory, whose state is the source's.
+		if len(items) > 0 && (from == nil || from.Name() != to.Name()) {
+			return true, nil
 		}
 	}
 
