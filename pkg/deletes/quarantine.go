@@ -58,6 +58,13 @@ func (s *Store) Processed(tenant string) []*Filter { return s.inState(tenant, Pr
 // Unprocessed returns the filters of a tenant's parts that are not processed.
 func (s *Store) Unprocessed(tenant string) []*Filter { return s.inState(tenant, Received) }
 
+// Remembers reports whether the requests of a tenant have ever changed, even if all of them were cancelled.
+func (s *Store) Remembers(tenant string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.current.generations[tenant] != 0
+}
+
 func (s *Store) inState(tenant, state string) []*Filter {
 	s.mu.Lock()
 	defer s.mu.Unlock()

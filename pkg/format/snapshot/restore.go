@@ -16,6 +16,8 @@ type Restore struct {
 	// Ended is true if the last run has written the index, even if it had to leave something out. Release 0.11.0 does
 	// not write the field.
 	Ended *bool `json:"ended,omitempty"`
+	// Newest is a time in milliseconds after which no chunk of the snapshot ends. Release 0.11.0 does not write it.
+	Newest int64 `json:"newest,omitempty"`
 	// Selection describes the days and tenants of a restore that has not taken the whole snapshot.
 	Selection string `json:"selection,omitempty"`
 }

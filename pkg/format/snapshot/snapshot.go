@@ -20,6 +20,9 @@ import (
 // Version is the version of the format that this release writes and reads.
 const Version = 1
 
+// NameLayout formats the time in a snapshot's name. Names sort by time.
+const NameLayout = "20060102T150405Z"
+
 var (
 	// ErrDamaged is wrapped by the error for bytes that are no whole snapshot.
 	ErrDamaged = errors.New("the snapshot is damaged")

@@ -83,7 +83,7 @@ func TestGoldenRestore(t *testing.T) {
 		`"complete":true}`:                true,
 		`"complete":false}`:               false,
 		`"complete":false,"ended":false}`: false,
-		`"complete":false,"ended":true,"selection":"from 2026-01-09"}`: true,
+		`"complete":false,"ended":true,"newest":1768010400000,"selection":"from 2026-01-09"}`: true,
 	} {
 		var record Restore
 		require.NoError(t, json.Unmarshal([]byte(head+rest), &record))

@@ -286,7 +286,10 @@ func (c *checker) chunk(ctx context.Context, o *Object, began time.Time) error {
 	switch fetched.Fault {
 	case Missing:
 		return nil // it was removed since it was listed
-	case Corrupt, Withheld:
+	case Withheld:
+		c.problem(Problem{Kind: DamagedChunk, Key: o.Key(), Detail: fmt.Sprintf("%v; it may be intact, so keep it, and make it readable", fetched.Err)})
+		return nil
+	case Corrupt:
 		left := 0
 		if opened != nil {
 			left = opened.Entries()

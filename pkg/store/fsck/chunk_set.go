@@ -5,10 +5,10 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/cespare/xxhash/v2"
 
+	"logstore/internal/iolock"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -141,7 +141,7 @@ func (s ChunkSet) Subtract(
 	streams := s.ByStream()
 	isOfStreams := func(name schema.ChunkName) bool { return streams[StreamOf(name.ChunkRef)] != nil }
 	others := other.Where(isOfStreams).ByStream()
-	var mu sync.Mutex
+	var mu iolock.Mutex // fn may send requests.
 	return InParallel(ctx, parallel, slices.Collect(maps.Keys(streams)), func(ctx context.Context, id StreamID) error {
 		unread, loaded := others[id], map[schema.ChunkName]Lines{}
 		for _, name := range streams[id] {

@@ -26,4 +26,6 @@
 // A live bucket changes while it is read. So an object that is missing is looked up once more before it is reported. A
 // chunk that is younger than Options.Grace need not be in the index yet. Memory grows by 8 bytes for each row and each
 // marked chunk, and by about 60 bytes for each chunk.
+//
+// ChunkSet.Subtract holds a lock while its callback runs, which may do I/O.
 package fsck

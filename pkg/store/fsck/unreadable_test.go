@@ -64,6 +64,7 @@ func TestOneUnreadableChunkCostsOnlyItself(t *testing.T) {
 		require.EqualValues(t, 1, report.Entries)
 		if fault != Missing {
 			require.Equal(t, map[Kind]int{DamagedChunk: 1}, report.ByKind, cause)
+			require.Equal(t, fault == Withheld, strings.Contains(report.Problems[0].Detail, "may be intact"))
 		}
 	}
 

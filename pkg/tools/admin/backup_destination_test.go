@@ -101,7 +101,7 @@ func TestBackupSparesTheStoresOwnDisk(t *testing.T) {
 	n.fill()
 	n.configure("logstore: {max_disk_percent: 0.0000001}")
 	dir := filepath.Join(n.dir, "nightly")
-	require.Contains(t, n.run(cli.ExitUsage, "backup", "-config.file="+n.file, dir), "max_disk_percent")
+	require.Contains(t, n.run(cli.ExitFailure, "backup", "-config.file="+n.file, dir), "max_disk_percent")
 	require.NoDirExists(t, filepath.Join(dir, chunksPrefix))
 	n.backup(cli.ExitOK, n.file)
 

@@ -31,8 +31,9 @@ Without -write it is a dry run, which prints the plan for each day. -verify then
 and tenant by reading everything back through both indexes; with -verify and without -write it compares what is there.
 A day whose lines are equal passes, even if a compactor has merged its chunks on one side.
 
-The exit code is 3 if a chunk cannot be read, if -verify finds a difference, or if a pending request that the new store
-had before the first run would delete copied lines.
+The exit code is 3 if a chunk cannot be read, or if -verify finds a difference. It is also 3 if a pending request that
+the new store had before the first run would delete copied lines, or if a snapshot's lines are copied without the
+pending request that hides them, and nothing shows that the request was cancelled.
 
   logstore migrate -config.file=old.yaml -to.config.file=new.yaml -from 2026-01-01 -to 2026-01-31 -write -verify
 

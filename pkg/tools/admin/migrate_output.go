@@ -44,14 +44,24 @@ func (t *text) plan(p *migrate.Plan, isWritten bool) {
 			fmt.Fprintf(t, "plan for %s of %s: %s\n", day.Day, day.Tenant, strings.Join(actions, ", "))
 		}
 	}
-	t.count(int64(p.LeftOut), "line", leftOut+" that the new store has deleted by request; -copy-deleted copies them")
-	t.count(int64(p.Matching), "line", copied+" despite a processed delete request of the new store that matches them")
-	t.count(int64(p.Endangered), "line", copied+" that a pending delete request of the new store will delete")
+	lines := func(m migrate.Matches, rest string) {
+		t.count(int64(m.Lines), "line", rest+namesOf(fsck.DeletesKind, m.Requests))
+	}
+	lines(p.LeftOut, leftOut+" that the new store has deleted by request")
+	if p.LeftOut.Lines > 0 {
+		t.WriteString("-copy-deleted copies them, unless the old store has the same request\n")
+	}
+	lines(p.Matching, copied+" despite a processed delete request of the new store")
+	lines(p.Endangered, copied+" that a pending delete request of the new store will delete")
+	lines(p.Exposed, copied+" without the pending delete request that hides them in the snapshot")
 	t.count(int64(p.Removed), "line", removed+" from the new store, which the old one has deleted by request")
 
 	for _, s := range p.State {
 		items := func(keys []string, rest string) {
-			t.count(int64(len(keys)), stateNouns[s.Kind], rest+namesOf(s.Kind, keys))
+			// A store makes its own retention record and alert state.
+			if s.Kind != fsck.RetentionKind && s.Kind != fsck.AlertsKind {
+				t.count(int64(len(keys)), stateNouns[s.Kind], rest+namesOf(s.Kind, keys))
+			}
 		}
 		switch s.Reason {
 		case migrate.NewerState:
@@ -67,6 +77,16 @@ func (t *text) plan(p *migrate.Plan, isWritten bool) {
 			items(s.Conflicts, "left out, of which the new store has another version; -take-state replaces it")
 		}
 	}
+}
+
+// findingsOf returns err, or else the error for copied lines that a pending request threatens or no longer hides.
+func findingsOf(err error, p *migrate.Plan) error {
+	err = cli.Findings(err, p.Endangered.Lines, "the new store hides %s of the old one, and will delete them: to "+
+		"keep them, run logstore delete cancel there for %s", plural(int64(p.Endangered.Lines), "line"),
+		strings.Join(p.Endangered.Requests, ", "))
+	return cli.Findings(err, p.Exposed.Lines, "the new store shows %s that a delete request hid in the snapshot: "+
+		"unless you have cancelled it, create it again, or run this command with -take-state",
+		plural(int64(p.Exposed.Lines), "line"))
 }
 
 // actionsOf describes counts of chunks.

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"slices"
-	"strings"
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/format/schema"
@@ -188,9 +187,8 @@ func (r *rebuilt) write(o *cli.IO, asJSON bool) error {
 		r.Days = append(r.Days, dayCount{fsck.Date(k.Day), k.Tenant, r.Counts[k]})
 	}
 	err := cli.Findings(o.Result(asJSON, r, r.writeText), len(r.Differences), "%s with differences", plural(int64(len(r.Differences)), "day"))
-	if p := r.Plan; p != nil && r.Written {
-		err = cli.Findings(err, p.Endangered, "the new store hides %s of the old one, and will delete them: to keep them, "+
-			"run logstore delete cancel there for %s", plural(int64(p.Endangered), "line"), strings.Join(p.EndangeredBy, ", "))
+	if r.Plan != nil && r.Written {
+		err = findingsOf(err, r.Plan)
 	}
 	return cli.Findings(err, len(r.Skipped), "%s could not be read", plural(int64(len(r.Skipped)), "chunk"))
 }
@@ -240,8 +238,8 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	}
 	if r.Verified && len(r.Differences) == 0 {
 		out.WriteString("verified: all days have the same chunks and entries on both sides")
-		if r.Plan.LeftOut > 0 {
-			fmt.Fprintf(&out, ", apart from %s left out", plural(int64(r.Plan.LeftOut), "deleted line"))
+		if r.Plan.LeftOut.Lines > 0 {
+			fmt.Fprintf(&out, ", apart from %s left out", plural(int64(r.Plan.LeftOut.Lines), "deleted line"))
 		}
 		if len(r.Skipped) > 0 {
 			fmt.Fprintf(&out, ", apart from %s", plural(int64(len(r.Skipped)), "skipped chunk"))

@@ -54,9 +54,10 @@ func TestStateOfASnapshotGoesOnlyIntoAnUnusedStore(t *testing.T) {
 		lost      []string
 		selection []string
 		isCopied  bool
+		code      int
 	}{
 		"it has the chunks":        {},
-		"it has only objects":      {lost: []string{"index/index_"}},
+		"it has only objects":      {lost: []string{"index/index_"}, code: cli.ExitFindings},
 		"it has only the index":    {lost: []string{"fake/"}},
 		"it has days not restored": {lost: []string{"index/index_20817"}, selection: []string{"-to=2026-12-30"}},
 		"it has lost everything":   {lost: []string{""}, isCopied: true},
@@ -66,7 +67,7 @@ func TestStateOfASnapshotGoesOnlyIntoAnUnusedStore(t *testing.T) {
 			live := r.small("live")
 			r.remove("live", append(c.lost, "__logstore__/", "index/delete_requests", "rules/")...)
 			r.restoreFixture("spare", r.fixture(), c.selection...)
-			if output := r.migrate(cli.ExitOK, "live"); !c.isCopied {
+			if output := r.migrate(c.code, "live"); !c.isCopied {
 				require.Regexp(t, `delete requests of the snapshot left out.*-take-state.*fake:567a509c`, output)
 				require.NotContains(t, r.state(live), request)
 				r.migrate(cli.ExitOK, "live", "-take-state")
@@ -174,4 +175,52 @@ func TestSnapshotRemovesNoLineThatItLacks(t *testing.T) {
 		n.run(cli.ExitOK, "migrate", "-write", "-config.file="+n.config("spare"), "-to.config.file="+n.file)
 	}
 	require.Equal(t, before, n.lines(n.file))
+}
+
+func TestPendingRequestOfASnapshotStaysBehindOnlyWithAWord(t *testing.T) {
+	for name, c := range map[string]struct {
+		lose func(n *nightly, cancel func())
+		want int
+	}{
+		"it was cancelled": {func(n *nightly, cancel func()) {
+			cancel()
+			n.dropIndex(5)
+		}, cli.ExitOK},
+		"it was lost with the bucket": {func(n *nightly, _ func()) {
+			require.NoError(n.t, os.RemoveAll(n.smallStore.c.Bucket))
+			require.NoError(n.t, os.Mkdir(n.smallStore.c.Bucket, 0o700))
+			n.smallStore.identify("live")
+			n.flush(0, "web", 0, "new")
+		}, cli.ExitFindings},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNightly(t)
+			n.smallStore.identify("live")
+			cancel := n.request(`{app="dev"} |= "ann"`)
+			n.fill()
+			c.lose(n, cancel)
+			spare := n.restore(cli.ExitOK, "spare", "-to="+fsck.Date(n.today-5))
+			output := n.run(c.want, "migrate", "-write", "-config.file="+spare, "-to.config.file="+n.file)
+			require.Contains(t, output, "1 delete request of the snapshot left out")
+			require.Equal(t, c.want != cli.ExitOK, strings.Contains(output, "3 lines copied without the pending"))
+		})
+	}
+}
+
+func TestRestoredStoreWithNewLinesIsNoSnapshot(t *testing.T) {
+	n := newNightly(t)
+	spare := n.small("spare")
+	n.request(`{app="trial"}`)
+	args := []string{"migrate", "-config.file=" + spare, "-to.config.file=" + n.file}
+	require.Contains(t, n.run(cli.ExitOK, args...), "of the snapshot left out")
+
+	restored := &nightly{rig: n.rig, file: spare, today: 21000} // That day is later than the fixture.
+	restored.flush(1000, "web", 0, "late")
+	require.Contains(t, n.run(cli.ExitOK, args...), "2 delete requests to copy")
+
+	// The index no longer tells who has written a chunk.
+	restored.flush(0, "web", 0, "new")
+	_, err := rebuild(t.Context(), n.io(), n.open(spare), 1, true, true)
+	require.NoError(t, err)
+	require.Contains(t, n.run(cli.ExitOK, args...), "2 delete requests to copy")
 }

@@ -56,7 +56,9 @@ type restoreRun struct {
 	// chunks are the selected chunks, and present those that the storage had before.
 	chunks  []schema.ChunkName
 	present *inventory
-	result  Restored
+	// newest is the latest end of any chunk of the snapshot.
+	newest int64
+	result Restored
 }
 
 // Restore writes a snapshot into storage that is empty, or has only what a restore of the same snapshot has written.
@@ -73,7 +75,7 @@ func Restore(ctx context.Context, cfg RestoreConfig, deps RestoreDeps) (*Restore
 	if err := r.reviewRequests(ctx, later); err != nil {
 		return nil, err
 	}
-	record := snapshot.Restore{Version: snapshot.Version, Snapshot: name, Selection: r.result.Selection}
+	record := snapshot.Restore{Version: snapshot.Version, Snapshot: name, Newest: r.newest, Selection: r.result.Selection}
 	if backup, err := fsck.ReadRecord[owner](ctx, r.From.bucket, ownerKey); err != nil {
 		r.Notef("%v; the restored store will need a new destination for its backups", err)
 	} else if backup != nil {
@@ -112,7 +114,7 @@ func (r *restoreRun) read(ctx context.Context, name string) error {
 	r.snap, err = r.From.read(ctx, name, func(c snapshot.Chunk) {
 		markNeeded(c)
 		c.Tenant = r.present.intern(c.Tenant)
-		days, tenants[c.Tenant] = days.With(c.ChunkRef), true
+		days, tenants[c.Tenant], r.newest = days.With(c.ChunkRef), true, max(r.newest, c.Through)
 		if r.Selection.has(c.ChunkRef) {
 			r.chunks = append(r.chunks, c.Name())
 			r.result.count(c)
@@ -207,8 +209,9 @@ func (r *restoreRun) write(ctx context.Context) error {
 		Parallel: r.Parallel,
 		Progress: progress,
 	}
-	_, err := copier.Upload(ctx, r.chunks, r.To.Bucket, "restored", func(indexed *fsck.Indexed) (err error) {
+	_, err := copier.Upload(ctx, r.chunks, r.To.Bucket, fsck.RestoredFiles, func(indexed *fsck.Indexed) (err error) {
 		r.result.Copied = indexed.Copied
+		r.chunks, r.present = nil, nil // The upload of the index needs their memory.
 		var damaged []string
 		for _, skipped := range indexed.Skipped {
 			r.result.addProblem(r.snap.Problems, snapshot.Problem{Key: skipped.Key, Error: skipped.Error})

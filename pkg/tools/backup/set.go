@@ -21,8 +21,6 @@ const (
 	snapshotsPrefix = "snapshots/"
 	runsPrefix      = "runs/"
 	damagedPrefix   = "damaged/"
-	// snapshotLayout formats the time in a snapshot's name. Names sort by time.
-	snapshotLayout = "20060102T150405Z"
 )
 
 // Set is a directory or bucket with the snapshots of one store, and the chunks that these share.
@@ -61,7 +59,7 @@ func (s *Set) keyOf(c snapshot.Chunk) string { return chunksPrefix + s.objects()
 func (s *Set) names(ctx context.Context) (names []string, err error) {
 	err = s.bucket.List(ctx, snapshotsPrefix, func(info objstore.ObjectInfo) error {
 		name, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, snapshotsPrefix), ".gz")
-		if _, err := time.Parse(snapshotLayout, name); ok && err == nil {
+		if _, err := time.Parse(snapshot.NameLayout, name); ok && err == nil {
 			names = append(names, name)
 		}
 		return nil
@@ -119,10 +117,10 @@ func (s *Set) read(ctx context.Context, name string, each func(snapshot.Chunk)) 
 // is neither pruned first nor passed over by a restore.
 func nextName(names []string, now time.Time) string {
 	if len(names) > 0 {
-		newest, _ := time.Parse(snapshotLayout, names[len(names)-1]) // names has parsed it.
+		newest, _ := time.Parse(snapshot.NameLayout, names[len(names)-1]) // names has parsed it.
 		if earliest := newest.Add(time.Second); now.Before(earliest) {
 			now = earliest
 		}
 	}
-	return now.UTC().Format(snapshotLayout)
+	return now.UTC().Format(snapshot.NameLayout)
 }

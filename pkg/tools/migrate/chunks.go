@@ -47,11 +47,10 @@ type chunkPlan struct {
 	hasFilesOfSource bool
 
 	mu sync.Mutex
-	// actions has the source's chunks for which a request was looked at. lines counts their lines.
-	actions      map[model.ChunkRef]Action
-	lines        map[verdict]int
-	endangeredBy map[string]bool
-	stale        map[model.ChunkRef]withdrawal
+	// actions has the source's chunks for which a request was looked at. matches counts their lines.
+	actions map[model.ChunkRef]Action
+	matches map[verdict]Matches
+	stale   map[model.ChunkRef]withdrawal
 }
 
 func isProcessed(f *deletes.Filter) bool { return f.Part.State == deletes.Processed }
@@ -70,8 +69,7 @@ func (r *run) readChunks(ctx context.Context, days fsck.Days) (*chunkPlan, error
 		sourceNamings: make([]naming, len(chunks)),
 		extra:         map[schema.ChunkName]naming{},
 		actions:       map[model.ChunkRef]Action{},
-		lines:         map[verdict]int{},
-		endangeredBy:  map[string]bool{},
+		matches:       map[verdict]Matches{},
 		stale:         map[model.ChunkRef]withdrawal{},
 	}
 	uploader := uploaderOf(r.From.Bucket)
@@ -143,11 +141,16 @@ func areRelated(a, b fsck.ChunkSet) bool {
 // planSource decides on the source's chunks that a request of the destination may concern.
 func (p *chunkPlan) planSource(ctx context.Context) error {
 	// A line gets the verdict of the first part that matches it.
-	order := []verdict{skipLines, askOperator, warnOperator, copyLines}
+	order := []verdict{skipLines, askOperator, warnOperator, exposeLines, copyLines}
 	filters := p.source.Overlapping(func(tenant string) []*deletes.Filter {
 		parts := slices.DeleteFunc(p.partsOfDestination(tenant), func(f *deletes.Filter) bool {
 			return !isProcessed(f) && p.verdictOn(f) == skipLines // The destination will carry it out.
 		})
+		for f := range p.exposed {
+			if f.Part.Tenant == tenant {
+				parts = append(parts, f)
+			}
+		}
 		slices.SortStableFunc(parts, func(a, b *deletes.Filter) int {
 			return slices.Index(order, p.verdictOn(a)) - slices.Index(order, p.verdictOn(b))
 		})
@@ -166,7 +169,12 @@ func (p *chunkPlan) planSource(ctx context.Context) error {
 	})
 }
 
-func (r *run) verdictOn(f *deletes.Filter) verdict { return r.history.now.Verdicts[f.Part.Name()] }
+func (r *run) verdictOn(f *deletes.Filter) verdict {
+	if r.exposed[f] {
+		return exposeLines
+	}
+	return r.history.now.Verdicts[f.Part.Name()]
+}
 
 func (p *chunkPlan) planSourceChunk(ctx context.Context, name schema.ChunkName, filters []*deletes.Filter) error {
 	there, isNamed := p.To.NameOf(name.ChunkRef), p.isNamed(name)
@@ -185,31 +193,27 @@ func (p *chunkPlan) planSourceChunk(ctx context.Context, name schema.ChunkName, 
 			return err
 		}
 	}
-	matched := map[*deletes.Filter]bool{}
+	matched := map[*deletes.Filter]int{}
 	for _, f := range lines.Hashes {
 		if f == nil {
 			facts.unmatched++
 			continue
 		}
 		facts.lines[p.verdictOn(f)]++
-		matched[f] = true
+		matched[f]++
 	}
 
 	action := decideSourceChunk(facts)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for f := range matched {
-		switch p.verdictOn(f) {
-		case askOperator:
+	for f, n := range matched {
+		v := p.verdictOn(f)
+		if action == Refuse && v == askOperator {
 			return fmt.Errorf("the new store has carried out delete request %s of tenant %s (%s), which matches lines "+
 				"of chunk %s. The new store may have had these lines, or the request may be meant for others, so %w",
 				f.Part.ID, f.Part.Tenant, f.Part.Query, name.Key(), ErrUnknownPast)
-		case warnOperator:
-			p.endangeredBy[requestKey(f)] = true
 		}
-	}
-	for v, n := range facts.lines {
-		p.lines[v] += n
+		p.matches[v] = p.matches[v].with(n, requestKey(f))
 	}
 	p.actions[name.ChunkRef] = action
 	if !facts.isThere {
@@ -323,8 +327,8 @@ func (p *chunkPlan) removedLines() (n int) {
 
 // describe adds the decisions to a plan.
 func (p *chunkPlan) describe(plan *Plan) {
-	plan.LeftOut, plan.Matching, plan.Removed = p.lines[skipLines], p.lines[copyLines], p.removedLines()
-	plan.Endangered, plan.EndangeredBy = p.lines[warnOperator], slices.Sorted(maps.Keys(p.endangeredBy))
+	plan.LeftOut, plan.Matching, plan.Removed = p.matches[skipLines], p.matches[copyLines], p.removedLines()
+	plan.Endangered, plan.Exposed = p.matches[warnOperator], p.matches[exposeLines]
 
 	days := map[fsck.TenantDay]DayPlan{}
 	dayOf := func(ref model.ChunkRef) DayPlan {

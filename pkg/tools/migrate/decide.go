@@ -64,7 +64,7 @@ func decidePast(f pastFacts) past {
 	return firstRun
 }
 
-// verdict says what happens to the source's lines that a part of a request of the destination matches.
+// verdict says what happens to the source's lines that a part of a delete request matches.
 type verdict string
 
 const (
@@ -75,6 +75,8 @@ const (
 	askOperator verdict = "ask"
 	// warnOperator copies them, although the part is pending and was not meant for them.
 	warnOperator verdict = "warn"
+	// exposeLines copies them without the pending part of a snapshot that hides them. It is never recorded.
+	exposeLines verdict = "expose"
 )
 
 // partFacts are the facts about a part that the source has not processed.
@@ -97,9 +99,11 @@ func decidePart(f partFacts) verdict {
 		return skipLines
 	}
 	switch {
+	case f.isInSource:
+		return skipLines // Both stores want the lines gone, whatever the choice is.
 	case f.choice == CopyDeleted:
 		return copyLines
-	case f.choice == SkipDeleted, f.isInSource, f.past == sharedLines:
+	case f.choice == SkipDeleted, f.past == sharedLines:
 		return skipLines
 	case f.past == firstRun:
 		return copyLines
@@ -130,7 +134,7 @@ func decideSourceChunk(f sourceChunk) Action {
 		return Refuse
 	case f.lines[skipLines] == 0:
 		return Copy
-	case f.unmatched+f.lines[copyLines]+f.lines[warnOperator] > 0:
+	case f.unmatched+f.lines[copyLines]+f.lines[warnOperator]+f.lines[exposeLines] > 0:
 		return Clean
 	}
 	return Drop

@@ -42,6 +42,7 @@ func TestDecidePart(t *testing.T) {
 		"pending at first":   {partFacts{past: recordedRun, recorded: warnOperator}, skipLines, warnOperator},
 		"the source has it":  {partFacts{past: unknownPast, isInSource: true}, skipLines, skipLines},
 		"the choice to copy": {partFacts{past: sharedLines, choice: CopyDeleted}, copyLines, skipLines},
+		"no choice for both": {partFacts{isInSource: true, choice: CopyDeleted}, skipLines, skipLines},
 		"the choice to skip": {partFacts{past: firstRun, choice: SkipDeleted}, skipLines, warnOperator},
 	} {
 		require.Equal(t, c.pending, decidePart(c.facts), name)
@@ -62,6 +63,7 @@ func TestDecideSourceChunk(t *testing.T) {
 		"some lines deleted":  {sourceChunk{lines: lines{skipLines: 1}, unmatched: 1}, Clean},
 		"the rest is spared":  {sourceChunk{lines: lines{skipLines: 1, copyLines: 1}}, Clean},
 		"the rest is pending": {sourceChunk{lines: lines{skipLines: 1, warnOperator: 1}}, Clean},
+		"the rest is exposed": {sourceChunk{lines: lines{skipLines: 1, exposeLines: 1}}, Clean},
 		"all lines deleted":   {sourceChunk{lines: lines{skipLines: 2}}, Drop},
 		"a line in doubt":     {sourceChunk{lines: lines{skipLines: 1, askOperator: 1}}, Refuse},
 	} {

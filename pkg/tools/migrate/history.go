@@ -28,6 +28,8 @@ type source struct {
 	Place string `json:"place"`
 	// Store is the ID of the source's state, or that of the store whose snapshot it is. A bucket of Loki has none.
 	Store string `json:"store,omitempty"`
+	// State is set if the destination has taken the state of this store, or of one of its snapshots.
+	State bool `json:"state,omitempty"`
 	// Snapshot is the snapshot in that place whose state the destination has taken.
 	Snapshot string `json:"snapshot,omitempty"`
 	// Verdicts has the parts of the destination's requests whose verdict is not skipLines.
@@ -105,9 +107,17 @@ func (r *run) readPast(ctx context.Context) (f pastFacts, err error) {
 			return f, err
 		}
 		hasSameBackup := other != nil && other.Backup != "" && other.Backup == r.restored.Backup
-		h.now.Store, f.isSnapshot = r.restored.Store, true
+		h.now.Store = r.restored.Store
 		f.isOwnSnapshot = hasSameBackup || (destination != "" && destination == r.restored.Store)
+		hasOutgrown, err := r.From.HasOutgrown(ctx, r.restored)
+		if err != nil {
+			return f, err
+		}
+		if hasOutgrown && !f.isOwnSnapshot {
+			r.restored = nil
+		}
 	}
+	f.isSnapshot = r.restored != nil
 
 	found, err := fsck.FindRecord[record](ctx, r.To.Bucket, recordKey)
 	if err != nil {
@@ -127,6 +137,7 @@ func (r *run) readPast(ctx context.Context) (f pastFacts, err error) {
 			f.isAlike = true
 		}
 	}
+	h.now.State = h.recorded.State
 	if h.recorded.Place == h.now.Place {
 		h.now.Snapshot = h.recorded.Snapshot
 	}
@@ -150,7 +161,7 @@ func (r *run) writeHistory(ctx context.Context) error {
 		}
 		h.now.Verdicts = h.recorded.Verdicts
 	}
-	isSame := h.now.Place == h.recorded.Place && h.now.Store == h.recorded.Store
+	isSame := h.now.Place == h.recorded.Place && h.now.Store == h.recorded.Store && h.now.State == h.recorded.State
 	if isSame && h.now.Snapshot == h.recorded.Snapshot && maps.Equal(h.now.Verdicts, h.recorded.Verdicts) {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"logstore/pkg/store/fsck"
@@ -59,16 +60,32 @@ type Plan struct {
 	// Days counts the chunks by the day on which they begin.
 	Days  []DayPlan   `json:"days"`
 	State []StatePlan `json:"state"`
-	// LeftOut counts the source's lines that are not copied, because the destination has deleted them. Removed counts
-	// the destination's lines that the source has deleted.
-	LeftOut int `json:"lines_left_out"`
-	Removed int `json:"lines_removed"`
-	// Matching counts the lines that are copied although a processed request of the destination matches them.
-	Matching int `json:"lines_matching"`
-	// Endangered counts the lines that a pending request of the destination will delete, although that request is older
-	// than the first run. EndangeredBy has these requests as tenant:id.
-	Endangered   int      `json:"lines_endangered"`
-	EndangeredBy []string `json:"endangered_by,omitempty"`
+	// LeftOut are the source's lines that are not copied, because the destination has deleted them.
+	LeftOut Matches `json:"left_out"`
+	// Matching are the lines that are copied although a processed request of the destination matches them.
+	Matching Matches `json:"matching"`
+	// Endangered are the lines that a pending request of the destination will delete, although that request is older
+	// than the first run.
+	Endangered Matches `json:"endangered"`
+	// Exposed are the lines that are copied without the pending request that hides them in a snapshot.
+	Exposed Matches `json:"exposed"`
+	// Removed counts the destination's lines that the source has deleted.
+	Removed int `json:"removed_lines"`
+}
+
+// Matches counts the lines that some delete requests match.
+type Matches struct {
+	Lines int `json:"lines"`
+	// Requests are sorted, and have the form tenant:id.
+	Requests []string `json:"requests,omitempty"`
+}
+
+func (m Matches) with(lines int, request string) Matches {
+	if i, ok := slices.BinarySearch(m.Requests, request); !ok {
+		m.Requests = slices.Insert(m.Requests, i, request)
+	}
+	m.Lines += lines
+	return m
 }
 
 // DayPlan counts the chunks of a tenant's day by their actions.

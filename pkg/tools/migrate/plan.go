@@ -17,7 +17,7 @@ type run struct {
 	Config
 	Deps
 
-	// restored is the record of the restore that has filled the source, or nil.
+	// restored is the record of the restore that has filled the source. It is nil unless the source is a snapshot.
 	restored *snapshot.Restore
 	// requests are the requests that this run copies, and copiedBefore are those that the last run saw. Both have the
 	// keys tenant:id. copiedBefore is nil if no run has finished.
@@ -28,6 +28,8 @@ type run struct {
 	tables []fsck.Table
 
 	history history
+	// exposed has the source's pending parts that stay behind, although the destination may never have cancelled them.
+	exposed map[*deletes.Filter]bool
 	chunks  *chunkPlan
 	result  Result
 }

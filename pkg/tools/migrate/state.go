@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"logstore/pkg/deletes"
 	"logstore/pkg/objstore/home"
 	"logstore/pkg/store/fsck"
 )
@@ -34,6 +35,7 @@ func (r *run) planState(ctx context.Context) error {
 		if err := r.migrateState(ctx, &plan, false); err != nil {
 			return err
 		}
+		r.history.now.State = r.history.now.State || plan.Action == Copy
 		if plan.Action == Copy && facts.isSnapshot {
 			r.history.now.Snapshot = r.restored.Snapshot
 		}
@@ -41,8 +43,26 @@ func (r *run) planState(ctx context.Context) error {
 	}
 	if r.stateOf(fsck.DeletesKind).Action == Keep {
 		r.result.PendingRequests = 0
+		r.findExposed()
 	}
 	return nil
+}
+
+// findExposed looks at the pending requests that stay behind. The destination has cancelled these if it has kept the
+// state and the lines of the snapshot's store. Otherwise it may have lost them, and would show the lines that they hide.
+func (r *run) findExposed() {
+	if r.history.recorded.State || r.chunks.hasCommonChunks() {
+		return
+	}
+	r.exposed = map[*deletes.Filter]bool{}
+	for _, tenant := range tenantsOf(r.From) {
+		isCancelled := r.history.isOwnSnapshot && r.To.Requests.Remembers(tenant)
+		for _, f := range r.From.Requests.Unprocessed(tenant) {
+			if !isCancelled && !r.inDestination(f) {
+				r.exposed[f] = true
+			}
+		}
+	}
 }
 
 func (r *run) stateOf(kind string) StatePlan {
