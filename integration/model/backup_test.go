@@ -5,7 +5,9 @@ package model
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -30,6 +32,9 @@ const (
 // backupBucket has the snapshots of a history.
 const backupBucket = "backup"
 
+// keptSnapshots is small, so that later backups also remove chunks.
+const keptSnapshots = 2
+
 // bucketsLost is the variant of opRestoreBackup in which the stores have lost all objects before.
 const bucketsLost = "lost"
 
@@ -39,10 +44,17 @@ const bucketCopied = "copied"
 
 // backup is what the model knows about a snapshot.
 type backup struct {
+	name string
 	// lines are the lines whose chunks the backup surely has.
 	lines []*line
 	// pending are the delete requests that may not have been processed.
 	pending []*deleteRequest
+	// items are the rule groups and saved queries at that time.
+	items itemVersions
+	// merged is the number of chunks that the running members had merged.
+	merged int
+	// hasMoved is set if the bucket has moved since.
+	hasMoved bool
 }
 
 // command is a run of backup, restore or migrate on a machine of its own. Like a member, it reaches the stores with
@@ -102,25 +114,53 @@ func (c *command) configFile(name string) string {
 	return file
 }
 
-// run runs a command line, and returns an error with its output unless it succeeds.
-func (c *command) run(args ...string) error {
+// outcome is the exit code and the output of a command.
+type outcome struct {
+	name           string
+	code           int
+	stdout, stderr bytes.Buffer
+}
+
+func (o *outcome) String() string {
+	return fmt.Sprintf("logstore %s exits with %d: %s%s", o.name, o.code, &o.stdout, &o.stderr)
+}
+
+// execute runs a command line.
+func (c *command) execute(args ...string) *outcome {
 	root := &cli.Command{Name: "logstore", Sub: []*cli.Command{
 		admin.BackupWith(c.openBucket), admin.RestoreWith(c.openBucket), admin.MigrateWith(c.openBucket),
 	}}
-	var output bytes.Buffer
+	o := &outcome{name: args[0]}
 	noVariables := func(string) (string, bool) { return "", false }
-	code := root.Main(context.Background(), &cli.IO{Stdout: &output, Stderr: &output, LookupEnv: noVariables}, args)
-	c.world.trace("logstore %s exits with %d: %s", args[0], code, &output)
-	if code != cli.ExitOK {
-		return fmt.Errorf("logstore %s exits with %d: %s", args[0], code, &output)
+	streams := &cli.IO{Stdout: &o.stdout, Stderr: &o.stderr, LookupEnv: noVariables}
+	o.code = root.Main(context.Background(), streams, args)
+	c.world.trace("%s", o)
+	return o
+}
+
+// run runs a command line, and returns an error with its output unless it succeeds.
+func (c *command) run(args ...string) error {
+	if o := c.execute(args...); o.code != cli.ExitOK {
+		return errors.New(o.String())
 	}
 	return nil
 }
 
-// backUp writes a snapshot. It keeps only two, so that later backups also remove chunks.
-func (c *command) backUp() error {
-	return c.run("backup", "-keep=2", "-config.file="+c.configFile(rightBucket),
-		"-to.config.file="+c.configFile(backupBucket))
+// backupLine returns the command line that writes a snapshot.
+func (c *command) backupLine() []string {
+	return []string{
+		"backup", fmt.Sprint("-keep=", keptSnapshots),
+		"-config.file=" + c.configFile(c.world.bucketName), "-to.config.file=" + c.configFile(backupBucket),
+	}
+}
+
+// backUp writes a snapshot.
+func (c *command) backUp() error { return c.run(c.backupLine()...) }
+
+// migrate copies the stores of a name into those of the cluster.
+func (c *command) migrate(name string) error {
+	return c.run("migrate", "-write", "-config.file="+c.configFile(name),
+		"-to.config.file="+c.configFile(c.world.bucketName))
 }
 
 // restore writes the newest snapshot into the stores of a name.
@@ -153,9 +193,38 @@ func (w *world) backUp() {
 	if !w.flushed || len(w.oracle.storedLines()) == 0 {
 		return
 	}
-	pending := slices.DeleteFunc(slices.Clone(w.oracle.deletes), func(r *deleteRequest) bool { return r.processed })
-	w.mustSucceed(w.newCommand().backUp())
-	w.backup = &backup{lines: w.oracle.storedLines(), pending: pending}
+	isOver := func(r *deleteRequest) bool { return r.processed || r.cancelled }
+	pending := slices.DeleteFunc(slices.Clone(w.oracle.deletes), isOver)
+	b := &backup{pending: pending, items: maps.Clone(w.items), merged: w.mergedChunks()}
+	b.name, b.lines = w.judgeBackup(findings{}), w.oracle.storedLines()
+	if w.backup != nil {
+		w.countChanges(w.backup, b)
+	}
+	w.backup = b
+}
+
+// mergedChunks returns the number of chunks that the running members have merged.
+func (w *world) mergedChunks() (n int) {
+	for _, m := range w.members {
+		if m.serving() {
+			n += metric(w.send(m, "", http.MethodGet, "/metrics", nil, nil).body, mergedMetric)
+		}
+	}
+	return n
+}
+
+// countChanges counts the reasons for which chunks have left the store between two backups. None of them is a loss.
+func (w *world) countChanges(before, after *backup) {
+	isDeleted := func(l *line) bool { return l.presence == forbidden && w.oracle.deletes[l.deletedBy].processed }
+	if slices.ContainsFunc(before.lines, isDeleted) {
+		w.count("backups after a delete request")
+	}
+	if slices.ContainsFunc(w.oracle.all, func(l *line) bool { return l.seenExpired }) {
+		w.count("backups after an expiry")
+	}
+	if after.merged > before.merged {
+		w.count("backups after a merge")
+	}
 }
 
 // restoreBackup brings the backup into the stores. Meanwhile a member takes a push, and a dashboard repeats a query,
@@ -195,8 +264,7 @@ func (w *world) restoreBackup(op Op) {
 		w.copyBack(spare, true)
 	} else {
 		refresh()
-		w.mustSucceed(c.run("migrate", "-write", "-config.file="+c.configFile(spare),
-			"-to.config.file="+c.configFile(rightBucket)))
+		w.mustSucceed(c.migrate(spare))
 	}
 	w.disturb(op)
 	w.oracle.restored(b)

@@ -79,7 +79,7 @@ func (d *drawer) mergeBacklog() {
 
 // loseBundles does opLoseBundles, and counts the shared objects.
 func (w *world) loseBundles() {
-	var bucket objstore.Bucket = w.s3[rightBucket]
+	var bucket objstore.Bucket = w.s3[w.bucketName]
 	if w.cfg.Bucket != "s3" {
 		var err error
 		bucket, err = filesystem.New(filesystem.Config{Directory: w.bucketDir(w.members[0])})

@@ -26,6 +26,11 @@
 // beside pushes and the compactor, and a store starts on the restored snapshot. A first run of each command may be
 // killed or have a flaky bucket (live_backup_test.go).
 //
+// In the histories of TestModel/backups the stores suffer between backups (draw_backups_test.go, mishaps_test.go). A
+// chunk is damaged in the store, in the backup or in both. Some days lose their index, or their index and their chunks.
+// The bucket moves by a plain copy, which gives it new modification times and perhaps a new name. Each time an operator
+// restores some days and migrates them into the running cluster. Chunks are also merged, deleted and expired.
+//
 // In the histories of TestModel/busy the pushes never pause. Each flush, delete request, expiry and restart must end
 // within a bound. Then one member after the other loses its replicas, and no operator flushes (busy_test.go).
 //
@@ -63,6 +68,9 @@
 //     deleted or cancelled (state_test.go).
 //   - What happens in the store of an earlier period is no fault. Only the days whose logs are removed there are given
 //     up. A restore is over after a pass of the compactor, and no answer from its time may be repeated then.
+//   - A backup exits with 3 exactly if a day is lost or a chunk has no intact copy, and names these. It writes its
+//     snapshot all the same. The newest snapshots stay, and the last one that has a lost day (judge_backup_test.go).
+//   - A restore of some days brings back their lines, and no deleted line, cancelled request or deleted item.
 //   - An answer has the lines that went to the wrong bucket, or a warning (stores_test.go).
 //   - An alert has the newest of the lines that the reference evaluator counts for it.
 //   - No answer is marked as incomplete without need (promise_test.go). There is no need in a cluster that has been
@@ -115,6 +123,9 @@
 // Virtual time stands still while a goroutine waits for a mutex. So a history hangs if the store holds a contended
 // mutex while it waits for the network, the bucket or a timer. The test reports that with the stacks of all goroutines.
 // Package iolock has the mutex for such work.
+//
+// A chunk is damaged and a day is lost only while the compactor has no work on the past days, and no delete request
+// arrives before the repair.
 //
 // The test passes over one warning that the store gives without need (isAboutLateRows), and judges that answer as a
 // complete one.

@@ -73,11 +73,12 @@ type Op struct {
 	// Direction is the direction of a partition.
 	Direction string `json:",omitempty"`
 	// Object is the class of objects whose writes spring a trap, and After tells whether the write takes effect first.
+	// Object also says which copies of a chunk are damaged.
 	Object string `json:",omitempty"`
 	After  bool   `json:",omitempty"`
 	// N is how often a query is asked, how many writes a trap lets pass, how many KiB a full disk has left, how many
-	// KiB a slow link carries in a second, after how many pushes to the wrong bucket a member flushes, or the version
-	// of an item.
+	// KiB a slow link carries in a second, after how many pushes to the wrong bucket a member flushes, the version
+	// of an item, or the number that chooses a chunk and the place of its damage.
 	N int `json:",omitempty"`
 }
 

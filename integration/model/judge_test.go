@@ -40,6 +40,9 @@ const (
 	retained      = "deleted lines stay in the bucket"
 	inconsistent  = "the index and the chunks in the bucket differ"
 	commandFailed = "a backup or a restore fails without need"
+	misreported   = "a backup or a restore misreports what is lost or damaged"
+	badRotation   = "a backup keeps the wrong snapshots"
+	unrestored    = "a chunk does not come back from the backup"
 	crashed       = "a process crashes or hangs"
 	broken        = "the test itself fails"
 )

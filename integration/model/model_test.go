@@ -32,8 +32,11 @@ const (
 	historiesOfFaults    = 40
 	historiesOfChanges   = 10
 	historiesOfState     = 10
+	historiesOfBackups   = 3
 	historiesOfShortcuts = 6
 )
+
+const mergedMetric = "logstore_compactor_chunks_merged_total"
 
 // watchedMetrics show that histories reach the mechanisms whose work the answers do not show.
 var watchedMetrics = []string{
@@ -41,7 +44,7 @@ var watchedMetrics = []string{
 	`loki_ingester_chunks_flushed_total{reason="peer"}`,
 	"logstore_ingester_covered_entries_total",
 	"logstore_compactor_delegated_chunk_tasks_total",
-	"logstore_compactor_chunks_merged_total",
+	mergedMetric,
 	"logstore_compactor_chunks_deleted_total",
 }
 
@@ -52,7 +55,8 @@ func TestModel(t *testing.T) {
 	}
 	shortcuts := &shortcutTable{rows: map[string]map[string]int{}}
 	t.Cleanup(func() {
-		shortcuts.check(t, historiesOfFaults+historiesOfChanges+historiesOfState+historiesOfShortcuts)
+		shortcuts.check(t,
+			historiesOfFaults+historiesOfChanges+historiesOfState+historiesOfBackups+historiesOfShortcuts)
 	})
 
 	t.Run("shortcuts", func(t *testing.T) {
@@ -89,6 +93,17 @@ func TestModel(t *testing.T) {
 			"old stores emptied", "other clusters started", "disks lost",
 			"backups restored", "backups rehearsed", "lines seen back after an expiry",
 			"backups stalled", "backups and restores interrupted",
+		})
+	})
+	t.Run("backups", func(t *testing.T) {
+		runSeeds(t, shortcuts, historiesOfBackups, drawBackups, []string{
+			"chunks damaged in " + inStore, "chunks damaged in " + inBackup, "chunks damaged in " + inBoth,
+			"days restored after the loss of " + losesIndex, "days restored after the loss of " + losesAll,
+			"backups after a delete request", "backups after an expiry", "backups after a merge",
+			"buckets moved", "buckets moved to a new name",
+			"days restored after a move and a cancellation",
+			"days restored after a move and the deletion of a " + kindGroup,
+			"days restored after a move and the deletion of a " + kindSaved,
 		})
 	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"logstore/pkg/compactor"
 	"logstore/pkg/compactor/marks"
+	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -58,10 +59,9 @@ func (w *world) awaitOrphans(m *member) {
 	}
 }
 
-// checkObjects looks at the objects of the bucket, as the command check does. The compactor may be in the middle of a
-// pass, so a finding counts only if it lasts.
-func (w *world) checkObjects(m *member, lastFault time.Time) {
-	buckets, err := bucketset.New(m.config, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
+// inspect opens the stores of a configuration as the command check does, without latency and faults.
+func (w *world) inspect(cfg *config.Config) *fsck.Bucket {
+	buckets, err := bucketset.New(cfg, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	w.must(err)
 	buckets.Open = w.openBucket
 	b := &fsck.Bucket{Periods: buckets.Periods, Superseded: compactor.Superseded, Marked: compactor.Marked, Dir: w.dir}
@@ -69,6 +69,13 @@ func (w *world) checkObjects(m *member, lastFault time.Time) {
 	w.must(err)
 	b.Index, err = buckets.Index()
 	w.must(err)
+	return b
+}
+
+// checkObjects looks at the objects of the bucket, as the command check does. The compactor may be in the middle of a
+// pass, so a finding counts only if it lasts.
+func (w *world) checkObjects(m *member, lastFault time.Time) {
+	b := w.inspect(m.config)
 	for attempt := 0; ; attempt++ {
 		violation, message := retained, cmp.Or(w.findDeletedLine(b), w.findDeletedSkipIndex(b), w.findDeletedStream(b))
 		if message == "" {

@@ -72,10 +72,10 @@ type volume struct {
 // volumesOf returns the bucket of a store, or its directories of logs and of rules.
 func (w *world) volumesOf(store string) []volume {
 	if store == storeS3 {
-		return []volume{{Bucket: w.s3[rightBucket], store: store, name: rightBucket}}
+		return []volume{{Bucket: w.s3[w.bucketName], store: store, name: w.bucketName}}
 	}
 	var volumes []volume
-	for _, name := range []string{rightBucket, rightBucket + rulesSuffix} {
+	for _, name := range []string{w.bucketName, w.bucketName + rulesSuffix} {
 		b, err := w.openBucket(config.ObjectStore{Kind: config.KindFilesystem, Directory: filepath.Join(w.dir, name)})
 		w.must(err)
 		volumes = append(volumes, volume{Bucket: b, store: store, name: name})
@@ -170,7 +170,7 @@ func (w *world) startNeighbour(op Op) {
 		cfg.LaterPeriods = nil
 	}
 	keys := cfg.keys(d.dir, filepath.Join(w.dir, neighbourBucket))
-	cfg.addStore(keys, store, filepath.Join(w.dir, rightBucket))
+	cfg.addStore(keys, store, filepath.Join(w.dir, w.bucketName))
 	keys["memberlist.cluster_label"] = neighbourBucket
 	keys["ingester.lifecycler.id"] = m.String()
 	keys["common.instance_addr"] = m.ip.String()

@@ -185,6 +185,7 @@ func (w *world) passNight() {
 func (w *world) useWrongBucket(op Op) {
 	w.count("operations: " + opWrongBucket)
 	w.stopAll(opStop)
+	right := w.bucketName
 	w.bucketName, w.wasAstray = wrongBucket, true
 	w.startAll()
 	for i, b := range op.Batches {
@@ -200,7 +201,7 @@ func (w *world) useWrongBucket(op Op) {
 	for _, l := range w.oracle.all {
 		l.astray = l.astray || !l.stored
 	}
-	w.bucketName = rightBucket
+	w.bucketName = right
 	w.startAll()
 }
 

@@ -203,6 +203,14 @@ func (w *world) apply(op Op) {
 		w.rehearseBackup(op)
 	case opRestoreBackup:
 		w.restoreBackup(op)
+	case opDamageChunk:
+		w.damageChunk(op)
+	case opLoseDay:
+		w.loseDay(op)
+	case opMoveBucket:
+		w.moveBucket(op)
+	case opRestoreDays:
+		w.restoreDays(op)
 	case opRollOut:
 		w.rollOut(op.Fault)
 	case opNight:
