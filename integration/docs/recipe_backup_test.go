@@ -92,13 +92,13 @@ func restoreDays(r *recipe) {
 	r.push("app=shop", 9*day, "other day")
 	r.write("lost.log", lost+"T12:00:00Z lost\n")
 	r.run("logstore push -label app=shop lost.log; logstore rules set shop rule.yaml")
-	r.run(`logstore delete create -since=7d '{app="shop"} |= "lost"'`)
+	id := r.run(`logstore delete create -since=7d '{app="shop"} |= "lost"' 2>/dev/null`)
 	r.snapshot()
+	r.run("logstore rules delete shop g && logstore delete cancel " + id)
 	r.stop()
 
-	// The store keeps its identity, but no longer has the lines, the request and the rule.
-	const records = "data/chunks/__logstore__"
-	r.run("mv " + records + "/state . && rm -r data && mkdir -p " + records + " && mv state " + records)
+	// The bucket loses its lines, and the store starts without local copies of them.
+	r.run("mv data/chunks . && rm -r data chunks/fake chunks/index/index_* && mkdir data && mv chunks data")
 	r.store.Start()
 	r.push("app=shop", time.Minute, "new")
 	r.write("spare.yaml", r.next())

@@ -80,10 +80,11 @@ func TestGoldenLostDays(t *testing.T) {
 func TestGoldenRestore(t *testing.T) {
 	const head = `{"version":1,"backup":"B","store":"S","snapshot":"20260110T020000Z",`
 	for rest, hasEnded := range map[string]bool{
-		`"complete":true}`:                true,
-		`"complete":false}`:               false,
-		`"complete":false,"ended":false}`: false,
-		`"complete":false,"ended":true,"newest":1768010400000,"selection":"from 2026-01-09"}`: true,
+		`"complete":true}`:                                      true,
+		`"complete":false}`:                                     false,
+		`"complete":false,"ended":false}`:                       false,
+		`"complete":false,"ended":true,"newest":1768010400000}`: true,
+		`"complete":true,"selection":{"from":"2026-01-08","to":"2026-01-09","tenants":["a"]}}`: true,
 	} {
 		var record Restore
 		require.NoError(t, json.Unmarshal([]byte(head+rest), &record))

@@ -35,9 +35,3 @@ func (d Days) With(c model.ChunkRef) Days {
 func Date(day int64) string {
 	return time.UnixMilli(day * schema.MillisPerDay).UTC().Format(time.DateOnly)
 }
-
-// ParseDate returns the number of the day with a date such as 2026-01-10.
-func ParseDate(date string) (day int64, err error) {
-	at, err := time.Parse(time.DateOnly, date)
-	return schema.Day(at.UnixMilli()), err
-}

@@ -34,6 +34,7 @@ func TestDirectoriesOfANASAreNoData(t *testing.T) {
 	for _, dir := range []string{"@eaDir", "#recycle", ".zfs/snapshot", "$RECYCLE.BIN", "System Volume Information"} {
 		require.NoError(t, r.bucket("backup").Put(t.Context(), dir+"/a/index", nil))
 	}
+	require.NoError(t, r.bucket("backup").Put(t.Context(), "aquota.user", nil))
 	require.True(t, r.backup(cli.ExitOK, source).NewBackup)
 }
 

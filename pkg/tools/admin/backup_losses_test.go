@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -258,4 +259,18 @@ func TestLossBeforeTheUpgradeIsFound(t *testing.T) {
 	require.Equal(t, last.Name, lost[0].Snapshot)
 	require.Len(t, n.keys("backup", snapshotsPrefix), 2)
 	n.verify(cli.ExitOK)
+}
+
+func TestLostDayIsHeldWhileItsCopiesCannotBeRead(t *testing.T) {
+	n := newNightly(t)
+	n.configure(`limits_config: {retention_stream: [{selector: '{app="other"}', period: 2d}]}`)
+	n.fill()
+	n.dropIndex(5)
+	n.intercept(func(_, method, key string) error {
+		if method == "get" && strings.HasPrefix(key, chunksPrefix) {
+			return syscall.EIO
+		}
+		return nil
+	})
+	require.Len(t, n.backup(cli.ExitFindings, n.file, "-keep=1").Lost, 1)
 }

@@ -126,8 +126,8 @@ func writeRestored(o *cli.IO, r *backup.Restored, asJSON bool) error {
 		if r.AlreadyRestored {
 			outcome = "was restored before, and nothing is written"
 		}
-		if r.Selection != "" {
-			outcome += " (" + r.Selection + ")"
+		if !r.Selection.IsZero() {
+			outcome += " (" + r.Selection.String() + ")"
 		}
 		out.snapshot(&r.Summary, outcome)
 		out.lostDays(r.Lost)

@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/format/snapshot"
 	"logstore/pkg/tools/backup"
 	"logstore/pkg/tools/cli"
 )
@@ -36,7 +37,7 @@ type restoreCommand struct {
 	target
 	fromFile  string
 	snapshot  string
-	selection backup.Selection
+	selection snapshot.Selection
 }
 
 // Restore returns the command `restore`.
@@ -85,9 +86,10 @@ func (c *restoreCommand) run(ctx context.Context, o *cli.IO, args []string) erro
 	if err := keepFilesPrivate(cfg); err != nil {
 		return err
 	}
-	if c.selection.Days, err = c.days(); err != nil {
+	if _, err := c.days(); err != nil {
 		return err
 	}
+	c.selection.From, c.selection.To = c.from, c.to
 	scratch, err := os.MkdirTemp("", "logstore-tool-")
 	if err != nil {
 		return fmt.Errorf("cannot make a temporary directory: %w", err)

@@ -23,7 +23,7 @@ func TestMigrateTakesNoStateFromASnapshotOfTheDestination(t *testing.T) {
 	before := r.state(r.config("live"))
 	require.NotEqual(t, before, r.state(r.config("spare")))
 
-	r.migrate(cli.ExitOK, "live")
+	r.migrate(cli.ExitFindings, "live") // The store has never had the pending request of the later snapshot.
 	require.Equal(t, before, r.state(r.config("live")))
 	require.Subset(t, r.lines(r.config("live")), secondLines)
 
@@ -172,9 +172,21 @@ func TestSnapshotRemovesNoLineThatItLacks(t *testing.T) {
 	for _, selection := range []string{"-to=", "-from="} {
 		n.remove("spare", "")
 		n.restore(cli.ExitOK, "spare", selection+fsck.Date(n.today-3))
-		n.run(cli.ExitOK, "migrate", "-write", "-config.file="+n.config("spare"), "-to.config.file="+n.file)
+		n.run(cli.ExitOK, "migrate", "-write", "-verify", "-config.file="+n.config("spare"), "-to.config.file="+n.file)
 	}
 	require.Equal(t, before, n.lines(n.file))
+}
+
+func TestLaterSnapshotRemovesTheLinesThatItHasDeleted(t *testing.T) {
+	r := newRig(t)
+	dir, live := r.fixture(), r.config("live")
+	r.restoreFixture("spare", dir, "-snapshot="+firstSnapshot)
+	r.migrate(cli.ExitOK, "live")
+	require.Contains(t, r.lines(live), "ann paid")
+	r.remove("spare", "")
+	r.restoreFixture("spare", dir, "-from=2026-12-31")
+	require.Contains(t, r.migrate(cli.ExitOK, "live"), "1 line removed")
+	require.NotContains(t, r.lines(live), "ann paid")
 }
 
 func TestPendingRequestOfASnapshotStaysBehindOnlyWithAWord(t *testing.T) {
@@ -186,11 +198,17 @@ func TestPendingRequestOfASnapshotStaysBehindOnlyWithAWord(t *testing.T) {
 			cancel()
 			n.dropIndex(5)
 		}, cli.ExitOK},
+		"it was cancelled and all days are gone": {func(n *nightly, cancel func()) {
+			cancel()
+			n.dropIndex(5)
+			n.dropIndex(1)
+			require.NoError(n.t, os.RemoveAll(filepath.Join(n.smallStore.c.Bucket, "acme")))
+		}, cli.ExitOK},
 		"it was lost with the bucket": {func(n *nightly, _ func()) {
 			require.NoError(n.t, os.RemoveAll(n.smallStore.c.Bucket))
 			require.NoError(n.t, os.Mkdir(n.smallStore.c.Bucket, 0o700))
 			n.smallStore.identify("live")
-			n.flush(0, "web", 0, "new")
+			n.flush(5, "api", 0, "api") // A chunk of the snapshot is back already.
 		}, cli.ExitFindings},
 	} {
 		t.Run(name, func(t *testing.T) {

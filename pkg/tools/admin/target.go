@@ -146,10 +146,11 @@ func (t *target) days() (fsck.Days, error) {
 		if d.text == "" {
 			continue
 		}
-		var err error
-		if *d.day, err = fsck.ParseDate(d.text); err != nil {
+		at, err := time.Parse(time.DateOnly, d.text)
+		if err != nil {
 			return days, cli.Usagef("%q is no day such as 2026-01-10", d.text)
 		}
+		*d.day = schema.Day(at.UnixMilli())
 	}
 	if days.From > days.Through {
 		return days, cli.Usagef("-from is after -to")

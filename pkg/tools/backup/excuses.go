@@ -89,6 +89,6 @@ func (x *excuses) unexcused(ctx context.Context, gone fsck.ChunkSet, filters []*
 		stream, isReadable := labelsOf[fsck.StreamOf(name.ChunkRef)]
 		expires := func(t *retention.Tenant) bool { return t.Stream(stream).Expires(name) }
 		covers := func(f *deletes.Filter) bool { return f.Covers(name.Bounds()) && f.MatchStream(stream) }
-		return isReadable && !slices.ContainsFunc(policies, expires) && !slices.ContainsFunc(filters, covers)
+		return !isReadable || (!slices.ContainsFunc(policies, expires) && !slices.ContainsFunc(filters, covers))
 	}), err
 }

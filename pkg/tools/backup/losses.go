@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"sync/atomic"
 
@@ -213,6 +214,9 @@ func (c *comparison) outweighs(
 	overlapping := gone.Overlapping(func(string) []*deletes.Filter { return filters })
 	err := gone.Subtract(ctx, present, overlapping, c.Parallel, func(_ schema.ChunkName, lacking fsck.Lines) error {
 		lost, found := len(lacking.Hashes)-lacking.Matching(), lacking.Total-len(lacking.Hashes)
+		if lacking.Fault == fsck.Withheld {
+			lost = math.MaxInt32 // The chunk may be intact, and have any number of lines.
+		}
 		if excess.Add(int64(lost-found)) > 0 && len(present.Chunks) == 0 {
 			return errDecided
 		}

@@ -94,11 +94,10 @@ func (r *run) claim(ctx context.Context, me *owner) error {
 	return objstore.Sync(ctx, r.To.bucket)
 }
 
-// isInSystemDirectory reports whether a key lies in a directory that a NAS or an operating system keeps at the top of a
-// share, such as @eaDir, #recycle, .zfs or $RECYCLE.BIN.
-var isInSystemDirectory = regexp.MustCompile(
-	`(?i)^([.@#$~][^/]*|lost\+found|System Volume Information|Network Trash Folder|Temporary Items|RECYCLER)/`,
-).MatchString
+// isOfSystem reports whether a key belongs to what a NAS or an operating system keeps at the top of a share, such as
+// the directories @eaDir, #recycle, .zfs and $RECYCLE.BIN, or the files of quotas.
+var isOfSystem = regexp.MustCompile(`(?i)^(a?quota\.(user|group)$|([.@#$~][^/]*|lost\+found|recycle[^/]*|` +
+	`System Volume Information|Network Trash Folder|Temporary Items)/)`).MatchString
 
 // requireEmpty returns an error if a destination without an owner holds data. The first runs may have left leases.
 func (s *Set) requireEmpty(ctx context.Context) error {
@@ -108,12 +107,12 @@ func (s *Set) requireEmpty(ctx context.Context) error {
 	}
 	skipUnreadable, skipped := objstore.SkipUnreadable()
 	err := s.bucket.List(ctx, "", func(info objstore.ObjectInfo) error {
-		if isLease(info.Key) || info.Key == ownerKey || foreign.IsFile(info.Key) || isInSystemDirectory(info.Key) {
+		if isLease(info.Key) || info.Key == ownerKey || foreign.IsFile(info.Key) || isOfSystem(info.Key) {
 			return nil
 		}
 		return refuse(info.Key)
 	}, skipUnreadable)
-	if others := slices.DeleteFunc(skipped.Dirs(), isInSystemDirectory); err == nil && len(others) > 0 {
+	if others := slices.DeleteFunc(skipped.Dirs(), isOfSystem); err == nil && len(others) > 0 {
 		return refuse(others[0])
 	}
 	return err

@@ -22,7 +22,7 @@ import (
 type RestoreConfig struct {
 	// Snapshot is the name of the snapshot. It is empty for the newest one.
 	Snapshot  string
-	Selection Selection
+	Selection snapshot.Selection
 	Parallel  int
 }
 
@@ -36,9 +36,8 @@ type RestoreDeps struct {
 // Restored is the result of a restore. Its Summary counts only the selected chunks.
 type Restored struct {
 	Summary
-	// Selection describes the days and tenants, unless the whole snapshot was restored.
-	Selection string `json:"selection,omitempty"`
-	Copied    int64  `json:"copied"`
+	Selection snapshot.Selection `json:"selection,omitzero"`
+	Copied    int64              `json:"copied"`
 	// AlreadyRestored is set if an earlier run had completed the restore, so that nothing was written.
 	AlreadyRestored bool `json:"already_restored,omitempty"`
 	RequestReview
@@ -75,7 +74,7 @@ func Restore(ctx context.Context, cfg RestoreConfig, deps RestoreDeps) (*Restore
 	if err := r.reviewRequests(ctx, later); err != nil {
 		return nil, err
 	}
-	record := snapshot.Restore{Version: snapshot.Version, Snapshot: name, Newest: r.newest, Selection: r.result.Selection}
+	record := snapshot.Restore{Version: snapshot.Version, Snapshot: name, Newest: r.newest, Selection: r.Selection}
 	if backup, err := fsck.ReadRecord[owner](ctx, r.From.bucket, ownerKey); err != nil {
 		r.Notef("%v; the restored store will need a new destination for its backups", err)
 	} else if backup != nil {
@@ -115,7 +114,7 @@ func (r *restoreRun) read(ctx context.Context, name string) error {
 		markNeeded(c)
 		c.Tenant = r.present.intern(c.Tenant)
 		days, tenants[c.Tenant], r.newest = days.With(c.ChunkRef), true, max(r.newest, c.Through)
-		if r.Selection.has(c.ChunkRef) {
+		if r.Selection.Has(c.ChunkRef) {
 			r.chunks = append(r.chunks, c.Name())
 			r.result.count(c)
 		}
@@ -123,16 +122,23 @@ func (r *restoreRun) read(ctx context.Context, name string) error {
 	if err != nil {
 		return classified{err, ErrBadSnapshot}
 	}
-	r.Selection.narrow(r.snap)
+	r.snap.Problems = slices.DeleteFunc(r.snap.Problems, func(p snapshot.Problem) bool {
+		name, err := schema.ParseChunkKey(p.Key)
+		return err == nil && !r.Selection.Has(name.ChunkRef)
+	})
+	r.snap.Lost = slices.DeleteFunc(r.snap.Lost, func(lost snapshot.LostDay) bool {
+		return !r.Selection.Overlaps(lost.Tenant, lost.Day, lost.Day)
+	})
 	r.result.describe(name, r.snap)
-	r.result.Selection = r.Selection.String()
-	if r.result.Selection == "" {
-		return nil
-	}
+	r.result.Selection = r.Selection
+	return r.checkSelection(days, tenants)
+}
 
+// checkSelection returns an error if the selection asks for lines that the snapshot's days and tenants lack.
+func (r *restoreRun) checkSelection(days fsck.Days, tenants map[string]bool) error {
 	// A mistyped tenant must not pass for one whose lines are back.
 	absent := slices.DeleteFunc(slices.Clone(r.Selection.Tenants), func(tenant string) bool { return tenants[tenant] })
-	if len(r.chunks) > 0 && len(absent) == 0 {
+	if r.Selection.IsZero() || (len(r.chunks) > 0 && len(absent) == 0) {
 		return nil
 	}
 	instead := "it is empty"
@@ -143,11 +149,11 @@ func (r *restoreRun) read(ctx context.Context, name string) error {
 		instead = fmt.Sprintf("it has days from %s to %s of %.200s", fsck.Date(days.From), fsck.Date(days.Through),
 			strings.Join(slices.Sorted(maps.Keys(tenants)), ", "))
 	}
-	wanted := Selection{Days: r.Selection.Days, Tenants: absent}
-	if len(absent) == 0 {
-		wanted = r.Selection
+	wanted := r.Selection
+	if len(absent) > 0 {
+		wanted.Tenants = absent
 	}
-	return classified{refusef("snapshot %s has no lines %s: %s", name, wanted, instead), ErrBadSnapshot}
+	return classified{refusef("snapshot %s has no lines %s: %s", r.result.Name, wanted, instead), ErrBadSnapshot}
 }
 
 // checkStorage returns an error unless the storage is empty, or has only what a restore of this snapshot wrote.
@@ -177,7 +183,7 @@ func (r *restoreRun) checkStorage(ctx context.Context, want snapshot.Restore) er
 			return refusal
 		}
 	}
-	if last.Complete && (last.Selection == "" || last.Selection == want.Selection) {
+	if last.Complete && (last.Selection.IsZero() || last.Selection.String() == want.Selection.String()) {
 		if len(tables) == 0 || slices.ContainsFunc(r.chunks, r.isNew) {
 			return refusal // The store has run since, and may have deleted lines.
 		}
@@ -227,7 +233,7 @@ func (r *restoreRun) write(ctx context.Context) error {
 		return r.writeState(ctx)
 	})
 	// A receipt says that the storage has all lines of an upload.
-	if err != nil || r.result.Selection != "" {
+	if err != nil || !r.Selection.IsZero() {
 		return err
 	}
 	return r.writeReceipts(ctx)

@@ -252,7 +252,7 @@ func (p *chunkPlan) replanExtra(ctx context.Context, skipped []fsck.Skipped) err
 }
 
 func (p *chunkPlan) judgeExtra(ctx context.Context, source fsck.ChunkSet) error {
-	extra := p.extraChunks()
+	extra := p.extraChunks().Where(p.isSelected)
 	filters := extra.Overlapping(p.deletedBySource)
 	extra = extra.Where(func(name schema.ChunkName) bool {
 		// A shared table is a part of the source, which is never changed.

@@ -114,7 +114,7 @@ func (r *run) readPast(ctx context.Context) (f pastFacts, err error) {
 			return f, err
 		}
 		if hasOutgrown && !f.isOwnSnapshot {
-			r.restored = nil
+			r.restored, r.selection = nil, snapshot.Selection{}
 		}
 	}
 	f.isSnapshot = r.restored != nil

@@ -19,6 +19,8 @@ type run struct {
 
 	// restored is the record of the restore that has filled the source. It is nil unless the source is a snapshot.
 	restored *snapshot.Restore
+	// selection has the days and tenants of that restore.
+	selection snapshot.Selection
 	// requests are the requests that this run copies, and copiedBefore are those that the last run saw. Both have the
 	// keys tenant:id. copiedBefore is nil if no run has finished.
 	requests     map[string]home.Item
@@ -38,6 +40,9 @@ type run struct {
 func (r *run) plan(ctx context.Context) (err error) {
 	if r.restored, err = r.From.FinishedRestore(ctx); err != nil {
 		return err
+	}
+	if r.restored != nil {
+		r.selection = r.restored.Selection
 	}
 	if err := r.readRequests(ctx); err != nil {
 		return err
@@ -66,8 +71,14 @@ func (r *run) plan(ctx context.Context) (err error) {
 	if err := r.chunks.planExtra(ctx); err != nil {
 		return err
 	}
+	if r.stateOf(fsck.DeletesKind).Action == Keep {
+		return nil
+	}
 	return r.requireAffectedDays(ctx)
 }
+
+// isSelected reports whether the source would have the lines of a chunk. A restore may have left them out.
+func (r *run) isSelected(name schema.ChunkName) bool { return r.selection.Has(name.ChunkRef) }
 
 // readRequests reads the requests of both sides, before the source's index is read. One that is processed meanwhile is
 // then copied as not processed. Each one that is copied as processed is known, and the index shows its effect.
@@ -106,10 +117,6 @@ func (r *run) inDestination(f *deletes.Filter) bool {
 
 // deletedBySource returns the parts that the source has processed, unless the destination has cancelled them.
 func (r *run) deletedBySource(tenant string) []*deletes.Filter {
-	// Requests that stay behind remove nothing. Nor does a line count as deleted because a restore has left it out.
-	if r.stateOf(fsck.DeletesKind).Action == Keep || (r.restored != nil && r.restored.Selection != "") {
-		return nil
-	}
 	return slices.DeleteFunc(r.From.Requests.Processed(tenant), func(f *deletes.Filter) bool {
 		return r.copiedEarlier(f) && !r.inDestination(f)
 	})

@@ -49,9 +49,9 @@ func (r *run) planState(ctx context.Context) error {
 }
 
 // findExposed looks at the pending requests that stay behind. The destination has cancelled these if it has kept the
-// state and the lines of the snapshot's store. Otherwise it may have lost them, and would show the lines that they hide.
+// state of the snapshot's store. Otherwise it may have lost them, and would show the lines that they hide.
 func (r *run) findExposed() {
-	if r.history.recorded.State || r.chunks.hasCommonChunks() {
+	if r.history.recorded.State {
 		return
 	}
 	r.exposed = map[*deletes.Filter]bool{}
@@ -73,7 +73,9 @@ func (r *run) stateOf(kind string) StatePlan {
 // isUsed reports whether the destination has state that people have made, or chunks of the source's snapshot. A store
 // writes its retention and its alerts by itself, also into a bucket that was just emptied.
 func (r *run) isUsed(ctx context.Context) (bool, error) {
-	if r.chunks.hasCommonChunks() {
+	// A store that remembers the requests of a tenant has not lost them, but has cancelled or removed them.
+	remembers := slices.ContainsFunc(tenantsOf(r.From), r.To.Requests.Remembers)
+	if (remembers && r.history.isOwnSnapshot) || r.chunks.hasCommonChunks() {
 		return true, nil
 	}
 	for _, kind := range []string{fsck.DeletesKind, fsck.RulesKind, fsck.SavedQueriesKind} {
@@ -104,7 +106,7 @@ func (r *run) isUsed(ctx context.Context) (bool, error) {
 		there = append(there, object.ChunkName)
 	}
 	// Any chunk may be one that a restore of some days or tenants has left out.
-	if len(there) == 0 || r.restored.Selection != "" {
+	if len(there) == 0 || !r.selection.IsZero() {
 		return len(there) > 0, nil
 	}
 	snapshot, err := r.From.Indexed(ctx, fsck.AllDays, nil)

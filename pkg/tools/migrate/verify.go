@@ -17,6 +17,7 @@ func (r *run) verify(ctx context.Context) ([]fsck.Difference, error) {
 	if err != nil {
 		return nil, err
 	}
+	chunks = slices.DeleteFunc(chunks, func(name schema.ChunkName) bool { return !r.isSelected(name) })
 	reader := fsck.Copy{From: r.To.Bucket, Parallel: r.Parallel, Progress: progress}
 	found, err := reader.Run(ctx, chunks)
 	if err != nil {
