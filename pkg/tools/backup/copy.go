@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	"logstore/pkg/format/chunk"
@@ -101,9 +100,12 @@ func (c *copier) copyDay(ctx context.Context, table fsck.Table) error {
 		c.chunks.sort()
 		missedBefore := len(c.unread)
 		// A chunk that was missed is tried once more, since the store may have written the same chunk again.
-		wanted := slices.DeleteFunc(slices.Clone(contents.Chunks), func(name schema.ChunkName) bool {
-			return c.chunks.find(name.ChunkRef).has(sound | taken)
-		})
+		var wanted []wantedChunk
+		for _, name := range contents.Chunks {
+			if e := c.chunks.find(name.ChunkRef); !e.has(sound | taken) {
+				wanted = append(wanted, wantedChunk{name, e})
+			}
+		}
 		c.progress.Add(len(wanted), 0)
 		if err := fsck.InParallel(ctx, c.Parallel, wanted, c.copyChunk); err != nil {
 			return err
@@ -115,13 +117,19 @@ func (c *copier) copyDay(ctx context.Context, table fsck.Table) error {
 	}
 }
 
+// wantedChunk is a chunk under its name in the source, with its entry.
+type wantedChunk struct {
+	name  schema.ChunkName
+	entry *entry
+}
+
 // copyChunk makes sure that the destination has a chunk, or else notes why the source does not give it.
-func (c *copier) copyChunk(ctx context.Context, name schema.ChunkName) error {
+func (c *copier) copyChunk(ctx context.Context, wanted wantedChunk) error {
 	defer c.progress.Add(0, 1)
 	if err := c.lease.check(); err != nil {
 		return err
 	}
-	e := c.chunks.find(name.ChunkRef)
+	name, e := wanted.name, wanted.entry
 	var intactCopy *chunk.Chunk
 	if e.has(stored) {
 		there, err := c.To.chunks.Fetch(ctx, c.To.chunks.NameOf(name.ChunkRef))

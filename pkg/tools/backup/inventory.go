@@ -47,7 +47,7 @@ type entry struct {
 func (e *entry) has(f flags) bool { return e.flags&f != 0 }
 
 // inventory has chunks by the day on which they begin. Sorted slices take a third of the memory of a map. Different
-// entries may be changed concurrently.
+// entries may be changed concurrently, but not while another one is looked up.
 type inventory struct {
 	days map[int64][]entry
 	// added has the entries that find does not see yet.
