@@ -171,3 +171,19 @@ func TestArchivedChunks(t *testing.T) {
 	r.verify(cli.ExitFailure)
 	r.restore(cli.ExitFailure, "new")
 }
+
+// TestSnapshotThatArrivesDespiteAnErrorKeepsItsChunks has a store that drops a chunk while the answer is lost.
+func TestSnapshotThatArrivesDespiteAnErrorKeepsItsChunks(t *testing.T) {
+	n := newNightly(t)
+	n.fill()
+	n.flush(2, "web", 0, "new")
+	n.intercept(func(_, method, key string) error {
+		if method != "put" || !strings.HasPrefix(key, snapshotsPrefix) {
+			return nil
+		}
+		n.dropIndex(2)
+		return errors.New("the connection was reset")
+	})
+	n.run(cli.ExitFailure, "backup", "-config.file="+n.file, "-to.config.file="+n.config("backup"))
+	require.Len(t, n.keys("backup", chunksPrefix), 5)
+}

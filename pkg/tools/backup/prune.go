@@ -16,11 +16,6 @@ import (
 // rotate prunes the destination after the new snapshot was written.
 func (r *run) rotate(ctx context.Context) error {
 	r.chunks.clear(needed)
-	for e := range r.chunks.all() {
-		if e.isInSnapshot() {
-			e.flags |= needed
-		}
-	}
 	return r.prune(ctx, r.Keep-1, r.snap.Lost)
 }
 
@@ -75,8 +70,9 @@ func (r *run) freeWithoutLease(ctx context.Context) bool {
 }
 
 // prune removes the earlier snapshots, except for the newest ones and those that have lost days. Then it removes the
-// chunks that are not marked as needed, and that no remaining snapshot has. The candidates come from a listing, so a
-// run also removes what an interrupted one has left.
+// chunks that are not marked as needed, and that no remaining snapshot has. The run's own snapshot counts even if its
+// write has failed, because the object may have arrived all the same. The candidates come from a listing, so a run also
+// removes what an interrupted one has left.
 func (r *run) prune(ctx context.Context, newest int, lost []snapshot.LostDay) error {
 	var expired []string
 	for i, name := range r.snapshots {
@@ -104,9 +100,10 @@ func (r *run) prune(ctx context.Context, newest int, lost []snapshot.LostDay) er
 		r.snapshots = slices.DeleteFunc(r.snapshots, func(other string) bool { return other == name })
 		r.result.RemovedSnapshots = append(r.result.RemovedSnapshots, name)
 	}
+	isUnneeded := func(e *entry) bool { return e.has(stored) && !e.has(needed) && !e.isInSnapshot() }
 	isSynced := false
 	for _, day := range r.chunks.sortedDays() {
-		unneeded := r.chunks.where(day, func(e *entry) bool { return e.has(stored) && !e.has(needed) })
+		unneeded := r.chunks.where(day, isUnneeded)
 		// A crash of the machine must not bring back a snapshot without its chunks.
 		if len(unneeded) > 0 && !isSynced {
 			if err := objstore.Sync(ctx, r.To.bucket); err != nil {
