@@ -108,6 +108,22 @@ func (f RuntimeFile) read() (files []string, texts [][]byte, err error) {
 	return files, texts, nil
 }
 
+// Overrides returns the limits of all tenants, with the runtime file as it is now.
+func (c *Config) Overrides() (*limits.Overrides, error) {
+	tenants, err := c.ReadOverrides()
+	if err != nil {
+		return nil, err
+	}
+	overrides, err := limits.New(c.Limits.Limits)
+	if err != nil {
+		return nil, err
+	}
+	if err := overrides.Reload(tenants); err != nil {
+		return nil, err
+	}
+	return overrides, nil
+}
+
 // ReadOverrides returns the limits of the tenants in the runtime file, none without a file.
 func (c *Config) ReadOverrides() (map[string]limits.Limits, error) {
 	tenants, _, err := c.CheckOverrides()

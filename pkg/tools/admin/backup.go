@@ -10,7 +10,6 @@ import (
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
-	"logstore/pkg/limits"
 	"logstore/pkg/retention"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/backup"
@@ -178,11 +177,8 @@ func (c *backupCommand) backUp(
 // may keep more. The result then keeps everything, so that only the store's own record explains an expiry.
 func configuredRetention(cfg *config.Config) retention.Policy {
 	settings, _ := componentconfig.New(cfg, componentconfig.ThisHost()) // load has checked it.
-	overrides, err := limits.New(cfg.Limits.Limits)
+	overrides, err := cfg.Overrides()
 	if err != nil {
-		return retention.Policy{}
-	}
-	if tenants, err := cfg.ReadOverrides(); err != nil || overrides.Reload(tenants) != nil {
 		return retention.Policy{}
 	}
 	return settings.Compactor.Policy(overrides)

@@ -15,7 +15,6 @@ import (
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
-	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/retention"
@@ -30,7 +29,7 @@ func previewExpiry(ctx context.Context, cfg *config.Config) (*compactor.Expiry, 
 	if err != nil {
 		return nil, err
 	}
-	overrides, err := readOverrides(cfg)
+	overrides, err := cfg.Overrides()
 	if err != nil {
 		return nil, err
 	}
@@ -74,21 +73,6 @@ func previewExpiry(ctx context.Context, cfg *config.Config) (*compactor.Expiry, 
 		return nil, err
 	}
 	return c.Preview(ctx)
-}
-
-func readOverrides(cfg *config.Config) (*limits.Overrides, error) {
-	tenants, err := cfg.ReadOverrides()
-	if err != nil {
-		return nil, err
-	}
-	overrides, err := limits.New(cfg.Limits.Limits)
-	if err != nil {
-		return nil, err
-	}
-	if err := overrides.Reload(tenants); err != nil {
-		return nil, err
-	}
-	return overrides, nil
 }
 
 // addExpiry adds the preview to the report of a configuration whose buckets work.

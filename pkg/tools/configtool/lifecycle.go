@@ -41,7 +41,7 @@ func (c *lifecycleCheck) warnings(ctx context.Context, timeout time.Duration) (w
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	overrides, err := readOverrides(c.cfg)
+	overrides, err := c.cfg.Overrides()
 	if err != nil {
 		return nil // The preview of the retention reports the error.
 	}
