@@ -99,7 +99,7 @@ func (w *replicatedWrite) outcome() error {
 	w.r.metrics.degraded.Add(float64(degraded))
 	if missing > 0 {
 		if w.failure == nil {
-			return fmt.Errorf("%w: no member of the ring takes pushes", writeapi.ErrUnavailable)
+			return writeapi.ErrNoMember
 		}
 		return fmt.Errorf("cannot store %d of %d streams: %w", missing, len(w.state), w.failure)
 	}
@@ -157,7 +157,7 @@ func (s *localIngester) Push(ctx context.Context, tenant string, streams []write
 func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []writeapi.Stream) error {
 	r, ok := d.replicas.(*replicatedIngester)
 	if !ok || r.transfer == nil {
-		return fmt.Errorf("%w: there is no other member", writeapi.ErrUnavailable)
+		return writeapi.ErrNoMember
 	}
 	others := &replicatedIngester{
 		factor: r.factor, zoneAware: r.zoneAware,

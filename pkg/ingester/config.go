@@ -52,7 +52,8 @@ type Config struct {
 	SmallChunkAge time.Duration
 	// MinBackoff and MaxBackoff (flush_op_backoff) bound the backoff between attempts.
 	MinBackoff, MaxBackoff time.Duration
-	// FlushOnShutdown (wal.flush_on_shutdown) flushes everything before Run returns, for ShutdownTimeout at most.
+	// FlushOnShutdown (wal.flush_on_shutdown) flushes everything before Run returns, for ShutdownTimeout at most. With
+	// Deps.Transfer it takes two thirds of that time, and the transfer may go without progress for one third.
 	// What is not flushed stays in the log.
 	FlushOnShutdown bool
 	ShutdownTimeout time.Duration

@@ -71,7 +71,7 @@ const (
 func (f *flusher) flushBeforeStop() error {
 	timeout := f.cfg.ShutdownTimeout
 	if f.transfer != nil {
-		timeout = timeout * 2 / 3 // the rest is for the transfer of what is left
+		timeout = timeout * 2 / 3 // transferOut has the last third
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/backoff"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
 )
@@ -56,25 +59,118 @@ func TestHandOver(t *testing.T) {
 	})
 }
 
-// TestHandOverToSlowPeers has calls that would take twice the time of a hand-over one after the other.
-func TestHandOverToSlowPeers(t *testing.T) {
+// stopWithoutStore stops an ingester whose store is away, after it has taken some pushes. It returns the time of the
+// transfer.
+func stopWithoutStore(t *testing.T, dir string, transfer Transfer, push func(n *node)) (*node, time.Duration) {
+	cfg := testConfig(dir)
+	cfg.FlushOnShutdown, cfg.ShutdownTimeout = true, 30*time.Second
+	away := newMemStore()
+	away.putObject = func(context.Context, model.ChunkRef) error { return errors.New("the store is away") }
+	n := build(t, cfg, away, nil)
+	n.flusher.transfer = transfer
+	n.run()
+	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
+	push(n)
+	flushEnds := time.Now().Add(20 * time.Second)
+	n.end()
+	return n, time.Since(flushEnds)
+}
+
+func TestHandOverSendsManyChunksInACall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cfg := testConfig(t.TempDir())
-		cfg.FlushOnShutdown, cfg.ShutdownTimeout = true, 3*time.Second
-		away := newMemStore()
-		away.putObject = func(context.Context, model.ChunkRef) error { return errors.New("the store is away") }
-		n := build(t, cfg, away, nil)
-		n.flusher.transfer = func(ctx context.Context, _ string, _ []writeapi.Stream) error {
-			time.Sleep(20 * time.Millisecond)
-			return ctx.Err()
+		other := start(t, testConfig(t.TempDir()), newMemStore(), nil)
+		defer other.end()
+		var calls atomic.Int64
+		transfer := func(ctx context.Context, tenant string, streams []writeapi.Stream) error {
+			calls.Add(1)
+			return other.TransferIn(ctx, tenant, streams)
 		}
-		n.run()
-		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
-		for i := range 100 {
-			n.push("t1", app(strconv.Itoa(i), at(1, "one")))
+		var streams []writeapi.Stream
+		for i := range 300 {
+			streams = append(streams, app(strconv.Itoa(i), at(1, "one")))
 		}
-		n.end()
+		n, _ := stopWithoutStore(t, t.TempDir(), transfer, func(n *node) {
+			n.push("t1", streams...)
+			n.push("t2", streams[:100]...)
+		})
 		require.False(t, n.HasUnflushed())
+		require.LessOrEqual(t, calls.Load(), int64(2*transfersAtOnce))
+		want := append(expect("t1", streams...), expect("t2", streams[:100]...)...)
+		require.Equal(t, sorted(want), distinct(inMemory(t, other.Ingester, "t1", "t2")))
+	})
+}
+
+func TestHandOverGoesOnWhileChunksMove(t *testing.T) {
+	begin := func() func() time.Duration {
+		first := sync.OnceValue(time.Now)
+		return func() time.Duration { return time.Since(first()) }
+	}
+	for name, test := range map[string]struct {
+		answer         func(ctx context.Context, elapsed time.Duration, tenant string) error
+		left           int
+		least, longest time.Duration
+	}{
+		"slow peers": {func(ctx context.Context, _ time.Duration, _ string) error {
+			return backoff.Sleep(ctx, 2*time.Second)
+		}, 0, 20 * time.Second, time.Hour},
+		"peers that refuse for a while": {func(_ context.Context, elapsed time.Duration, _ string) error {
+			if elapsed < 5*time.Second {
+				return writeapi.ErrUnavailable
+			}
+			return nil
+		}, 0, 5 * time.Second, 6 * time.Second},
+		"peers that refuse one tenant": {func(_ context.Context, _ time.Duration, tenant string) error {
+			if tenant == "t0" {
+				return ErrMemory
+			}
+			return nil
+		}, 1, 10 * time.Second, 11 * time.Second},
+		"peers that hang": {func(ctx context.Context, _ time.Duration, _ string) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}, 100, 10 * time.Second, 11 * time.Second},
+		"no peers": {func(context.Context, time.Duration, string) error {
+			return writeapi.ErrNoMember
+		}, 100, 0, time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				elapsed := begin()
+				transfer := func(ctx context.Context, tenant string, _ []writeapi.Stream) error {
+					return test.answer(ctx, elapsed(), tenant)
+				}
+				n, took := stopWithoutStore(t, t.TempDir(), transfer, func(n *node) {
+					for i := range 100 {
+						n.push("t"+strconv.Itoa(i), app(strconv.Itoa(i), at(1, "one")))
+					}
+				})
+				require.EqualValues(t, test.left, n.flusher.flushes.outstanding.Load())
+				require.GreaterOrEqual(t, took, test.least)
+				require.Less(t, took, test.longest)
+			})
+		})
+	}
+}
+
+// TestHandOverKeepsAChunkUntilAllOfItHasMoved lets the peers take only the first call with entries of a large chunk, in
+// each attempt.
+func TestHandOverKeepsAChunkUntilAllOfItHasMoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		large := app("a")
+		for i := range 3 * transferBytes >> 14 {
+			large.Entries = append(large.Entries, at(int64(i+1), strings.Repeat("x", 1<<14)))
+		}
+		transfer := func(_ context.Context, _ string, streams []writeapi.Stream) error {
+			if streams[0].Entries[0].Timestamp != large.Entries[0].Timestamp {
+				return writeapi.ErrUnavailable
+			}
+			return nil
+		}
+		dir := t.TempDir()
+		stopWithoutStore(t, dir, transfer, func(n *node) { n.push("t1", large) })
+		again := start(t, testConfig(dir), newMemStore(), nil)
+		defer again.end()
+		require.Equal(t, len(large.Entries), len(inMemory(t, again.Ingester, "t1")))
 	})
 }
 
