@@ -47,3 +47,37 @@ func TestSlowStopMakesNoPeerFlush(t *testing.T) {
 		require.Equal(a, streams, strings.Count(body, `"a line"`), body)
 	})
 }
+
+// A member is killed in the middle of a hand-over, and returns with its disk. It had the only replica of its lines.
+func TestKillDuringAHandOverLosesNothing(t *testing.T) {
+	t.Parallel()
+	const streams = 600
+	c := harness.NewCluster(t, 2, "-distributor.replication-factor=1")
+	killed := c.Members[0]
+	require.NoError(t, killed.Stop())
+	killed.Env = append(killed.Env, "LOGSTORE_FAILPOINTS=ingester/marked=3*kill")
+	killed.Start()
+	c.WaitRing(2)
+	var list []string
+	for n := range streams {
+		list = append(list,
+			fmt.Sprintf(`{"stream":{"app":"slow","n":"%d"},"values":[["%d","a line"]]}`, n, time.Now().UnixNano()))
+	}
+	harness.Send(t, killed.URL+"/loki/api/v1/push", "application/json", `{"streams":[`+strings.Join(list, ",")+`]}`)
+
+	c.Way.Break(faultproxy.Rule{Method: http.MethodPut, PathPrefix: "/loki-chunks/fake/", Fault: faultproxy.Hang()})
+	require.Error(t, killed.Stop())
+	require.Contains(t, killed.Log(), "flush on shutdown incomplete")
+	require.NotContains(t, killed.Log(), "transferred unflushed chunks")
+	c.Way.Heal()
+	killed.Env = killed.Env[:len(killed.Env)-1]
+	killed.Start()
+	c.WaitRing(2)
+
+	for _, p := range c.Members {
+		harness.Eventually(t, time.Minute, "all lines without a warning", func() bool {
+			_, body, err := p.Get("/loki/api/v1/query_range?limit=1000&query=" + url.QueryEscape(`{app="slow"}`))
+			return err == nil && strings.Count(body, `"a line"`) == streams && !strings.Contains(body, `"warnings"`)
+		})
+	}
+}

@@ -432,13 +432,8 @@ func (a *App) Run(ctx context.Context) error {
 		err = errors.Join(err, parts.Stop("ring", "rpc")) // The parts of queries that still run here need the index.
 	}
 	err = errors.Join(err, parts.Stop("shipper"))
-	a.announceHandOver(context.WithoutCancel(ctx))
 	a.noteEmptyDays(context.WithoutCancel(ctx), true)
-	if a.watermarks.Drained() {
-		a.ledger.Leave(context.WithoutCancel(ctx))
-	} else if a.writes() && a.ingester.HasUnflushed() {
-		a.ring.StayListed()
-	}
+	a.reportStop(context.WithoutCancel(ctx))
 	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "ingest rules", "limits", "disk", "tracing"))
 	if closeErr := errors.Join(a.unlock(), a.buckets.Close()); closeErr != nil {
 		a.logger.Warn("cannot close files", "err", closeErr)

@@ -102,9 +102,12 @@ func (a *App) runPeers(ctx context.Context) error {
 }
 
 // forget removes a dead member from the ring for good, so that neither queries nor the compactor wait for it any more.
-// That also applies to a member that is not in the ring.
+// That also applies to a member that is not in the ring, and to a lost disk whose lines cause warnings.
 func (a *App) forget(id string) error {
-	err := a.ring.Forget(id)
+	isGap, err := a.ledger.AcceptGap(context.Background(), id), a.ring.Forget(id)
+	if isGap && errors.Is(err, ring.ErrAlive) {
+		return nil
+	}
 	if outside := a.ledger.GiveUp(context.Background(), id); errors.Is(err, ring.ErrUnknown) {
 		return outside
 	}

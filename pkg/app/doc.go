@@ -18,8 +18,8 @@
 //	HTTP stops                  requests that are running are finished
 //	the ingester flushes        unflushed chunks are transferred to other members, or stay in the log
 //	the shipper uploads         its tables have the rows of the chunks just flushed; or other members take them
-//	the peers are told          to flush, if they have taken chunks or index files
-//	the register is told        if all lines are in the bucket; else the member counts as a missing replica
+//	the register is told        whether lines are left; if so, the member counts as a missing replica
+//	the peers are told          to flush, if what they have taken lacks replicas, or if lines are left
 //	the member is LEFT          then its calls to other members end
 //	everything else closes
 package app

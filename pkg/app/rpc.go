@@ -124,7 +124,6 @@ func (a *App) serveMembers() {
 func (a *App) serveNotifications() {
 	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
 	callCopiesDropped.Serve(a.rpcServer, a.onCopiesDropped)
-	callAwaitRestart.Serve(a.rpcServer, a.onAwaitRestart)
 	callStateHome.Serve(a.rpcServer, a.answerStateHome)
 	callIndexChanged.Serve(a.rpcServer, a.onIndexChanged)
 }

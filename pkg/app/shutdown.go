@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"sync"
-	"sync/atomic"
 
 	"logstore/internal/server"
 	"logstore/pkg/push/writeapi"
@@ -17,8 +16,6 @@ import (
 type stopRequest struct {
 	once sync.Once
 	c    chan struct{}
-	// final is set if an operator has asked for the stop in a way that is meant for removing a member.
-	final atomic.Bool
 }
 
 func (s *stopRequest) send() { s.once.Do(func() { close(s.c) }) }
@@ -34,7 +31,6 @@ func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, termina
 		return fmt.Errorf("%w: the ingester is not running", writeapi.ErrUnavailable)
 	}
 	a.logger.Info("ingester shutdown requested", "flush", flush, "delete_ring_tokens", deleteTokens, "terminate", terminate)
-	a.stopping.final.Store(true)
 	a.ring.Leave()
 	var err error
 	if flush {
@@ -73,7 +69,6 @@ func (a *App) lastStop() {
 	if set, err := marker.Get(); err != nil || !set {
 		return
 	}
-	a.stopping.final.Store(true)
 	if err := errors.Join(a.deleteTokens(), marker.Set(false)); err != nil {
 		a.logger.Error("cannot leave the ring", "err", err)
 	}

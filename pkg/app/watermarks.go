@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/compactor"
 )
@@ -28,29 +27,24 @@ func (a *App) newWatermarks() {
 	a.watermarks = watermark.New(deps)
 }
 
-// callAwaitRestart has the incarnation of a stopping member whose hand-over has cost no line a replica. A peer that
-// misses the call, or does not know it, flushes when the member has left the ring.
-var callAwaitRestart = cluster.Call[uint64, cluster.None]{
-	Name:     "await-restart",
-	Question: cluster.JSON[uint64](),
-	Answer:   cluster.Nothing,
-	Timeout:  time.Second,
-}
-
-// announceHandOver tells the peers of a stopping member whether its hand-over needs a repair.
-func (a *App) announceHandOver(ctx context.Context) {
-	handedOver, mayReturn := a.watermarks.HandedOver() != nil, !a.stopping.final.Load()
-	if handedOver && mayReturn && a.ledger.TransfersAreReplicated() && a.watermarks.Empty() {
-		callAwaitRestart.Ask(ctx, a.members, cluster.Answering, a.ring.Self().Incarnation)
+// reportStop tells the register and the peers of a stopping member what has become of its lines.
+func (a *App) reportStop(ctx context.Context) {
+	if !a.writes() {
 		return
 	}
-	a.watermarks.AnnounceHandOver(ctx)
-}
-
-// onAwaitRestart serves callAwaitRestart.
-func (a *App) onAwaitRestart(_ context.Context, incarnation uint64) (cluster.None, error) {
-	a.ledger.AwaitRestart(incarnation)
-	return cluster.None{}, nil
+	isEmpty := a.watermarks.Empty()
+	if isEmpty {
+		a.ledger.Leave(ctx)
+	} else {
+		a.ledger.StopUnfinished(ctx)
+	}
+	// The record comes first, so that the flush of the peers ends the placements in it.
+	if !isEmpty || !a.ledger.TransfersAreReplicated() {
+		a.watermarks.AnnounceHandOver(ctx)
+	}
+	if a.ingester.HasUnflushed() {
+		a.ring.StayListed()
+	}
 }
 
 // flushMembers implements compactor.Deps.Flush.

@@ -67,14 +67,15 @@
 //
 // A record whose member is not in the ring is a departure (departure.go), and so is a member that the ring loses.
 //
-//   - A member that has left with all its lines in the bucket says so in its last record. Reads do not miss it, and
-//     it counts as outside the ring even if the ring still lists it (Ledger.Members).
+//   - A member that has left with all its lines in the bucket, or transferred (transfers.go), says so in its last
+//     record. Reads do not miss it, and it counts as outside the ring even if the ring still lists it (Ledger.Members).
 //   - Any other member may be running: it was removed during a partition, or has started behind one. Reads miss it like
 //     a member of the ring, for as long after its last record as the ring would keep a dead one. The ring keeps dead
 //     members longer while answers lack their lines (Holds).
 //   - After that time, or if an operator has given the member up, it is only a missing replica, until the members of
 //     the ring have flushed what they had when it departed. It causes a warning only together with another missing
-//     member. The same holds for the former disk of a member, and for a member that has stopped without the bucket.
+//     member. The same holds for the former disk of a member, and for a member that could not record its stop.
+//   - No flush makes up for the lines that a stop has left behind once all their disks are gone (unfinished.go).
 //
 // Members say in their records which absent peers they have outlived (outlive.go). A departed member does not count
 // together with missing members that have outlived it, because they share no line outside the bucket.

@@ -75,6 +75,7 @@ func (f *facts) addAbsent(a absentee) {
 	same := &f.absent[i]
 	same.removed = same.removed && a.removed
 	same.former = same.former && a.former
+	same.gap = same.gap || a.gap
 	if same.zone != a.zone {
 		same.zone = ""
 	}

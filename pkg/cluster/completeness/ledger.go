@@ -118,10 +118,12 @@ type Ledger struct {
 	observed *view
 	// handOverAt is when a peer last handed lines over. It is zero once this member has flushed them.
 	handOverAt time.Time
-	// transferExposed is set once this member has transferred something to too few peers. restart is the last peer that
-	// has stopped without doing so (transfers.go).
+	// transferExposed is set once this member has transferred something to too few peers.
 	transferExposed bool
-	restart         awaitedRestart
+	// unfinished has the unfinished stops whose disks are not back, sorted. It is replaced, never changed.
+	// stopsUnfinished is set once this process ends in that way (unfinished.go).
+	unfinished      []process
+	stopsUnfinished bool
 	// joined is set once this member has been active in the ring.
 	joined bool
 	// wasHealthy has the members of the ring that this process has seen healthy.
@@ -250,9 +252,14 @@ func (l *Ledger) sync() []ring.Member {
 		l.joined = true
 		l.Review()
 	}
+	var unfinished []process
 	for i := range before {
 		m := &before[i]
-		switch now := l.listed[m.ID]; {
+		now := l.listed[m.ID]
+		if now != nil && endedWhileLeaving(m, now) {
+			unfinished = append(unfinished, process{ID: m.ID, Incarnation: m.Incarnation})
+		}
+		switch {
 		case now == nil && !m.Self:
 			l.departLocked(v, m)
 		case now == nil:
@@ -265,6 +272,7 @@ func (l *Ledger) sync() []ring.Member {
 	known := len(l.departed)
 	maps.DeleteFunc(l.departed, func(name string, _ departure) bool { return l.listed[name] != nil })
 	l.changed = l.changed || len(l.departed) != known
+	l.noteUnfinishedLocked(v, unfinished)
 	l.observeLocked(v)
 	l.noteAbsencesLocked(v)
 	l.noteRegisteredLocked(v)

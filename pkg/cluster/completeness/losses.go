@@ -21,10 +21,8 @@ type loss struct {
 	member string
 	cause  string
 	at     time.Time
-	// doubtful is set if the next listing is likely to show that the member has left with its lines in the bucket.
+	// doubtful is set if the next listing is likely to show that the member has left no line behind.
 	doubtful bool
-	// postponed is set while the repair waits for the member's return (transfers.go).
-	postponed bool
 }
 
 // PeerHandedOver notes that a stopping peer has given lines or index rows to other members, which may have had them
@@ -78,9 +76,6 @@ func (l *Ledger) losses(isReplaced func(*ring.Member) bool) (found []loss) {
 		if isDeadInRing && isReplaced(m) && l.mayShareLinesLocked(r) {
 			found = append(found, loss{name: r.ID, member: r.ID, cause: causeReplaced, at: since})
 		}
-	}
-	if len(found) == 1 {
-		found[0].postponed = l.awaitsRestartLocked(found[0])
 	}
 	return found
 }

@@ -33,11 +33,13 @@ type MissingMember struct {
 	Warns bool `json:"causes_warning"`
 	// Remedy says what ends the state.
 	Remedy string `json:"remedy"`
+	// gap is the field of that name in absentee.
+	gap bool
 }
 
 // Forgettable reports whether forgetting the member ends its state.
 func (m MissingMember) Forgettable() bool {
-	return m.State == StateUnreachable || m.State == StateOutside
+	return m.State == StateUnreachable || m.State == StateOutside || m.gap
 }
 
 func (a absentee) describe() MissingMember {
@@ -57,6 +59,10 @@ func (a absentee) describe() MissingMember {
 		m.State, m.Remedy = StateRemoved, "it was removed; "+flush
 	case a.outside:
 		m.State = StateOutside
+	}
+	if m.gap = a.gap; m.gap {
+		m.Remedy = "it has stopped with unflushed lines, and all disks that had them may be gone; to accept that, " +
+			"POST /ring?forget=" + url.QueryEscape(a.id)
 	}
 	return m
 }

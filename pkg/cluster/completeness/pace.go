@@ -117,5 +117,5 @@ func (l *Ledger) missed() (ids []string) {
 			ids = append(ids, d.id)
 		}
 	}
-	return ids
+	return append(ids, l.mayHideGapLocked()...)
 }

@@ -45,7 +45,7 @@ func (l *Ledger) LoseWAL(ctx context.Context) {
 	l.tryPublish(ctx)
 }
 
-// Leave records that all lines of this member are in the bucket, and that it takes no more.
+// Leave records that all lines of this member are in the bucket or transferred, and that it takes no more.
 func (l *Ledger) Leave(ctx context.Context) {
 	l.mu.Lock()
 	l.left = true
@@ -157,6 +157,11 @@ func (l *Ledger) nextRecord(v *view) []*exposure {
 		Ends:        l.ends,
 		WAL:         &mark,
 		Outlived:    l.outlived,
+		Unfinished:  l.unfinished,
+	}
+	self := process{ID: r.ID, Incarnation: r.Incarnation}
+	if l.stopsUnfinished && !slices.Contains(r.Unfinished, self) {
+		r.Unfinished = append(slices.Clone(r.Unfinished), self)
 	}
 	for _, name := range l.continues {
 		if v.has(name) && !slices.Contains(r.Continues, name) {

@@ -2,6 +2,7 @@ package completeness
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -73,8 +74,9 @@ func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.Fetch
 // BesideLoki reports whether Loki runs in the cluster, so that all answers and tails may lack lines.
 func (l *Ledger) BesideLoki() bool { return l.deps.Lokis != nil && len(l.deps.Lokis()) > 0 }
 
-// outsideLocked returns the departures that a read goes without.
+// outsideLocked returns the departures and gaps that a read goes without. A member may be there twice.
 func (l *Ledger) outsideLocked() (outside []absentee) {
+	outside = slices.Collect(maps.Values(l.gapsLocked()))
 	for name, d := range l.departed {
 		if d.dead || d.mayRun() {
 			outside = append(outside, absentee{

@@ -35,7 +35,7 @@ type record struct {
 	spread
 	// Unrecorded is set if the member acknowledges writes whose placements are not in its record.
 	Unrecorded bool `json:"unrecorded,omitempty"`
-	// Left is set if the process has ended with all its lines in the bucket.
+	// Left is set if the process has ended with all its lines in the bucket, or transferred to other members.
 	Left bool `json:"left,omitempty"`
 	// Ends counts the placements of the member that have ended, and its other statements that lines are stored.
 	Ends    uint64      `json:"ends,omitempty"`
@@ -46,6 +46,8 @@ type record struct {
 	Continues []string `json:"continues,omitempty"`
 	// Outlived has the stamps of the records that the member has outlived (outlive.go).
 	Outlived []string `json:"outlived,omitempty"`
+	// Unfinished has the processes, of any member, that have stopped and left lines behind (unfinished.go).
+	Unfinished []process `json:"unfinished,omitempty"`
 }
 
 // after reports whether a record is later than another one, which may be nil.

@@ -51,3 +51,13 @@ func TestRecordWithALog(t *testing.T) {
 	require.EqualValues(t, 900, r.WAL.Position)
 	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
 }
+
+// TestRecordWithAnUnfinishedStop reads and writes the field that release 0.11.0 does not have.
+func TestRecordWithAnUnfinishedStop(t *testing.T) {
+	golden, err := os.ReadFile("testdata/record-1-unfinished.json")
+	require.NoError(t, err)
+	r, err := parseRecord(goldenKey, golden)
+	require.NoError(t, err)
+	require.Equal(t, []process{{ID: r.ID, Incarnation: r.Incarnation}}, r.Unfinished)
+	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
+}

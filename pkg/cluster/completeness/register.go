@@ -84,7 +84,7 @@ func (v *view) recordOf(m *ring.Member) *record {
 	return nil
 }
 
-// hasLeft reports whether the process of a peer has ended with all its lines in the bucket. With
+// hasLeft reports whether the process of a peer has ended and left no line behind. With
 // unregister_on_shutdown: false the ring goes on listing such a member.
 func (v *view) hasLeft(m ring.Member) bool {
 	r := v.latest(m.ID)

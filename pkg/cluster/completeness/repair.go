@@ -133,6 +133,10 @@ func (r *Repairer) begin(losses []loss) {
 			continue
 		}
 		r.cutoff = lost.at
+		if lost.cause == causeHandedOver {
+			// The listing has just shown that the peer has left. Only a flush up to that time outlives the peer.
+			r.cutoff = time.Now()
+		}
 		repairs := r.pauses[lost.member].repairs
 		pause := backoff.Exponential(minRepairPause, maxRepairPause, repairs)
 		r.pauses[lost.member] = repairPause{repairs: repairs + 1, until: time.Now().Add(pause)}
@@ -140,10 +144,10 @@ func (r *Repairer) begin(losses []loss) {
 	}
 }
 
-// due returns the pending losses that wait neither for the end of a pause nor for a restart.
+// due returns the pending losses that do not wait for the end of a pause.
 func (r *Repairer) due() []loss {
 	return slices.DeleteFunc(r.pending(), func(lost loss) bool {
-		return lost.at.After(r.cutoff) && (lost.postponed || time.Now().Before(r.pauses[lost.member].until))
+		return lost.at.After(r.cutoff) && time.Now().Before(r.pauses[lost.member].until)
 	})
 }
 

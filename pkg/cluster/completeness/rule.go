@@ -74,6 +74,8 @@ type absentee struct {
 	outside bool
 	removed bool
 	former  bool
+	// gap is set if the member's stop has left lines whose replicas may all be gone for good (unfinished.go).
+	gap bool
 	// erred is set if the member was not known to be down, and has failed the call.
 	erred bool
 	// rejects is set if the member runs, but rejects the calls of the reader.
@@ -102,6 +104,8 @@ type finding struct {
 	tooMany bool
 	// unreplicated is set if all holders of an exposed write may be absent.
 	unreplicated bool
+	// gap is set if lines that a stop has left may be lost.
+	gap bool
 	// rejected is set if an absent member rejects the calls of the reader.
 	rejected bool
 	// besideLoki is set if Loki runs in the cluster.
@@ -113,10 +117,24 @@ type finding struct {
 }
 
 // incomplete reports whether the answer may lack lines.
-func (f finding) incomplete() bool { return f.tooMany || f.unreplicated || f.rejected || f.besideLoki }
+func (f finding) incomplete() bool {
+	return f.tooMany || f.unreplicated || f.gap || f.rejected || f.besideLoki
+}
 
 // judge is the rule. The package comment argues it.
 func judge(f *facts) (out finding) {
+	out = judgeExpected(f)
+	for _, a := range f.absent {
+		if a.gap {
+			out.gap = true
+			out.causes = append(slices.Clip(out.causes), a)
+		}
+	}
+	return out
+}
+
+// judgeExpected is the part of the rule that lasts only while an absent member is expected back.
+func judgeExpected(f *facts) (out finding) {
 	expected := func(a absentee) bool { return !a.removed }
 	if !slices.ContainsFunc(f.absent, expected) {
 		return finding{}

@@ -1,7 +1,6 @@
 package completeness
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -10,40 +9,54 @@ import (
 	"logstore/pkg/ring"
 )
 
-// handOver stops a member that has given its lines to enough peers, and has told the member "a" so.
-func (c *testCluster) handOver(id string) {
-	c.change(func() {
-		c.ring[slices.IndexFunc(c.ring, func(m ring.Member) bool { return m.ID == id })].State = ring.Leaving
-	})
-	c.running["a"].AwaitRestart(c.running[id].cfg.Self.Incarnation)
-	c.change(func() { c.unlistLocked(id) })
-	c.kill(id)
+// handOver stops a member that has given all its lines to some peers.
+func (c *testCluster) handOver(id string, to ...string) {
+	var holders []*ring.Member
+	for _, peer := range to {
+		holders = append(holders, &ring.Member{ID: peer})
+	}
+	c.running[id].Transferred(holders...)
+	c.leave(id)
 }
 
-func TestRepairWaitsAfterAReplicatedHandOver(t *testing.T) {
-	for name, test := range map[string]struct {
-		next    func(c *testCluster)
-		flushes bool
-	}{
-		"it returns":         {func(c *testCluster) { c.start("b"); pass(2 * restartTime) }, false},
-		"it returns empty":   {func(c *testCluster) { c.wipe("b"); c.start("b") }, true},
-		"it stays away":      {func(*testCluster) { pass(restartTime) }, true},
-		"it returns to die":  {func(c *testCluster) { c.start("b"); c.remove("b") }, true},
-		"another dies":       {func(c *testCluster) { c.kill("c") }, true},
-		"another hands over": {func(c *testCluster) { c.handOver("c") }, true},
+func TestReplicatedHandOverNeedsNoRepair(t *testing.T) {
+	for name, next := range map[string]func(c *testCluster){
+		"it returns":         func(c *testCluster) { c.start("b") },
+		"it returns empty":   func(c *testCluster) { c.wipe("b"); c.start("b") },
+		"it stays away":      func(*testCluster) { pass(testHorizon) },
+		"another dies":       func(c *testCluster) { c.kill("c") },
+		"another hands over": func(c *testCluster) { c.handOver("c", "a", "d") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 2, []string{"a", "b", "c", "d"}, func(t *testing.T, c *testCluster) {
 				s := c.startSurvivor()
-				c.handOver("b")
+				c.handOver("b", "a", "c")
+				pass(10 * time.Second)
+				next(c)
 				pass(time.Minute)
 				require.Zero(t, s.flushes())
-				require.Equal(t, StateRemoved, s.exposed(), "a second missing member would cause warnings")
-
-				test.next(c)
-				pass(time.Minute)
-				require.Equal(t, test.flushes, s.flushes() > 0)
+				require.Empty(t, s.exposed())
+				require.Empty(t, c.warnings("a"))
 			})
+		})
+	}
+}
+
+func TestOnlyHolderOfAHandOverIsNeededUntilItHasFlushed(t *testing.T) {
+	for _, flushes := range []bool{false, true} {
+		inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+			s := c.startSurvivor()
+			s.failing.Store(!flushes)
+			c.handOver("b", "a")
+			s.ledger.PeerHandedOver()
+			pass(10 * time.Second)
+			if flushes {
+				// Chunks that were opened after the cutoff keep the watermark just behind it.
+				c.change(func() { c.stored["a"] = s.cutoffs[0].Add(time.Nanosecond) })
+			}
+			pass(time.Minute)
+			c.kill("a")
+			require.Equal(t, flushes, len(c.warnings("c")) == 0)
 		})
 	}
 }

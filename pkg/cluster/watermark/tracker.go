@@ -119,9 +119,6 @@ func (t *Tracker) HandedOver() error {
 	return nil
 }
 
-// Drained reports whether all lines of this member are in the bucket.
-func (t *Tracker) Drained() bool { return t.Empty() && !t.handedOver.Load() }
-
 // Empty reports whether all lines of this member are in the bucket or were handed over.
 func (t *Tracker) Empty() bool {
 	return t.memory != nil && !t.memory.HasUnflushed() && t.index.UploadBarrier()()

@@ -191,14 +191,14 @@ func TestWatermark(t *testing.T) {
 	require.Zero(t, m.Own())
 	m.uploaded = 1
 	require.Equal(t, time.Unix(100, 0), m.Own())
-	require.False(t, m.Drained())
+	require.False(t, m.Empty())
 	m.uploaded, m.flushed = 2, time.Unix(300, 0)
 	require.Equal(t, time.Unix(300, 0), m.Own())
-	require.True(t, m.Drained())
+	require.True(t, m.Empty())
 	m.HandOver()
 	m.flushed = time.Unix(400, 0)
 	require.Equal(t, time.Unix(300, 0), m.Own())
-	require.False(t, m.Drained())
+	require.Error(t, m.HandedOver())
 }
 
 func TestLaterRowsDoNotHoldBackTheWatermarkOfAFlush(t *testing.T) {

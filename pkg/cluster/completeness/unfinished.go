@@ -1,0 +1,151 @@
+package completeness
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"logstore/pkg/ring"
+)
+
+// A stop is unfinished if the process ends with lines that it has neither put into the bucket nor transferred. The
+// process says so in its last record. It may be killed first, or find the bucket down, so its peers also take note of
+// a process that falls silent while the ring shows it as leaving. Each member repeats in its own record what it has
+// seen or read, because any of them may lose its disk next.
+//
+// A flush of the ring's members repairs only the lines that these members hold. If the disk of an unfinished stop is
+// gone, and so are the disks that may have had its other replicas, the departures stay dead and answers have a warning.
+// That ends when an operator gives the member up, or after the horizon.
+//
+// Disks that are lost in crashes alone cause no such warning. A new cluster on a copy of the bucket looks the same.
+
+// process identifies one run of a member.
+type process struct {
+	ID          string `json:"id"`
+	Incarnation uint64 `json:"incarnation"`
+}
+
+// StopUnfinished records that this process ends with lines that are neither in the bucket nor transferred.
+func (l *Ledger) StopUnfinished(ctx context.Context) {
+	l.mu.Lock()
+	l.stopsUnfinished = true
+	l.version++
+	l.mu.Unlock()
+	l.tryPublish(ctx)
+}
+
+// endedWhileLeaving reports whether a peer has ended without leaving the ring, although it had begun to. before and now
+// are its entries in two states of the ring.
+func endedWhileLeaving(before, now *ring.Member) bool {
+	return !now.Self && before.State == ring.Leaving && (!now.Healthy || now.Incarnation != before.Incarnation)
+}
+
+// standsForLocked reports whether a record stands for the disk on which a process has ended. The last former disk
+// of a member stands for its earlier ones.
+func (l *Ledger) standsForLocked(v *view, r *record, p process) bool {
+	if r.ID != p.ID || r.Left || v.renamed(r) {
+		return false
+	}
+	return r.Incarnation == p.Incarnation || r.Incarnation > p.Incarnation && r != v.current(r.ID, l.listed[r.ID])
+}
+
+// noteUnfinishedLocked adds the unfinished stops that the ring and the register show, and drops those whose disks are
+// back, or have no record any more.
+func (l *Ledger) noteUnfinishedLocked(v *view, seen []process) {
+	stops := slices.Concat(l.unfinished, seen)
+	for _, r := range v.records {
+		stops = append(stops, r.Unfinished...)
+	}
+	stops = slices.DeleteFunc(stops, func(p process) bool {
+		return !slices.ContainsFunc(v.byID[p.ID], func(r *record) bool { return l.standsForLocked(v, r, p) })
+	})
+	slices.SortFunc(stops, func(a, b process) int {
+		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Incarnation, b.Incarnation))
+	})
+	if stops = slices.Compact(stops); !slices.Equal(stops, l.unfinished) {
+		l.unfinished = stops
+		l.version++
+	}
+}
+
+// goneLocked returns, by the ID of the member, the record of the last disk that is gone for good, or may be.
+func (l *Ledger) goneLocked() map[string]*record {
+	v, gone := l.observed, map[string]*record{}
+	for _, r := range v.records {
+		name, outside := l.departureNameLocked(v, r)
+		if d := l.departed[name]; outside && d.dead && !d.mayRun() && r.after(gone[r.ID]) {
+			gone[r.ID] = r
+		}
+	}
+	for _, id := range l.mayHideGapLocked() {
+		if r := v.latest(id); !r.Left {
+			gone[id] = r
+		}
+	}
+	return gone
+}
+
+// isWrittenOffLocked reports whether the loss of a disk causes no warning by itself.
+func (l *Ledger) isWrittenOffLocked(r *record) bool {
+	v, written := l.observed, l.observed.written(r)
+	isUnfinished := slices.ContainsFunc(l.unfinished, func(p process) bool { return l.standsForLocked(v, r, p) })
+	isMemberGivenUp := l.forgetting[r.ID] || v.objects[forgottenKey(r.ID)].After(written)
+	isDiskGivenUp := l.forgetting[r.formerName()] || !v.objects[forgottenKey(r.formerName())].IsZero()
+	return !isUnfinished || isMemberGivenUp || isDiskGivenUp || time.Since(written) >= l.cfg.Horizon
+}
+
+// gapsLocked applies the rule to the disks that are gone. It returns, by their IDs, the members whose disks may have
+// had all replicas of a line that an unfinished stop has left. The field gap marks the members with such a stop.
+func (l *Ledger) gapsLocked() map[string]absentee {
+	if len(l.unfinished) == 0 {
+		return nil
+	}
+	gone := l.goneLocked()
+	f := facts{factor: l.cfg.Factor, zoned: l.cfg.ZoneAware}
+	f.apart = func(a, b string) bool { return l.observed.apart(gone[a], gone[b]) }
+	for id, r := range gone {
+		a := absentee{id: id, zone: r.Zone, removed: l.isWrittenOffLocked(r)}
+		f.absent = append(f.absent, a)
+		f.factor, f.zoned = min(f.factor, r.Factor), f.zoned && r.ZoneAware
+		if !a.removed {
+			f.exposed = append(f.exposed, r.Exposed...)
+		}
+	}
+	gaps := map[string]absentee{}
+	for _, a := range judge(&f).causes {
+		a.gap, a.outside, a.removed, a.former = !a.removed, true, true, l.listed[a.id] != nil
+		gaps[a.id] = a
+	}
+	return gaps
+}
+
+// mayHideGapLocked returns the IDs of the members that run a process without a record in the view, while there is an
+// unfinished stop. Only that record tells whether such a member has lost the last replica.
+func (l *Ledger) mayHideGapLocked() (ids []string) {
+	if len(l.unfinished) == 0 {
+		return nil
+	}
+	for id, m := range l.listed {
+		if l.observed.recordOf(m) == nil && l.observed.latest(id) != nil {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// AcceptGap gives up the lost disk of a member if that disk is the cause of a gap, and reports whether it was. The
+// member itself may be running again.
+func (l *Ledger) AcceptGap(ctx context.Context, id string) bool {
+	l.sync()
+	l.mu.Lock()
+	isCause := l.gapsLocked()[id].gap
+	if isCause {
+		l.forgetting[l.goneLocked()[id].formerName()] = true
+	}
+	l.mu.Unlock()
+	if isCause {
+		l.tryPublish(ctx)
+	}
+	return isCause
+}

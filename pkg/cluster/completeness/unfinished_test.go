@@ -1,0 +1,139 @@
+package completeness
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/ring"
+)
+
+// killWhileLeaving ends a member that has begun to stop, so that only its peers can tell.
+func (c *testCluster) killWhileLeaving(id string) {
+	c.change(func() {
+		c.ring[slices.IndexFunc(c.ring, func(m ring.Member) bool { return m.ID == id })].State = ring.Leaving
+	})
+	c.kill(id)
+	pass(2 * time.Second)
+}
+
+// stopUnfinished ends a member that says so itself, while no peer sees it leave.
+func (c *testCluster) stopUnfinished(id string) {
+	c.running[id].StopUnfinished(c.t.Context())
+	c.kill(id)
+}
+
+func (c *testCluster) startEmpty(id string) {
+	c.wipe(id)
+	c.start(id)
+	pass(2 * time.Second)
+}
+
+func TestUnfinishedStopWarnsOnceItsLastReplicaIsGone(t *testing.T) {
+	stop := func(c *testCluster, id string) { c.stopUnfinished(id); c.startEmpty(id) }
+	crash := func(c *testCluster, id string) { c.kill(id); c.startEmpty(id) }
+	for name, test := range map[string]struct {
+		factor  int
+		history func(c *testCluster)
+		warns   bool
+	}{
+		"a crash follows":     {2, func(c *testCluster) { stop(c, "a"); crash(c, "b") }, true},
+		"a crash comes first": {2, func(c *testCluster) { crash(c, "b"); stop(c, "a") }, true},
+		"it is killed": {2, func(c *testCluster) {
+			c.killWhileLeaving("a")
+			c.startEmpty("a")
+			crash(c, "b")
+		}, true},
+		"the bucket is down": {2, func(c *testCluster) {
+			for _, id := range []string{"a", "b", "c"} {
+				c.setOffline(id, true)
+			}
+			c.killWhileLeaving("a")
+			c.startEmpty("a")
+			crash(c, "b")
+			require.NotEmpty(c.t, c.warnings("c"))
+			c.setOffline("a", false)
+			c.setOffline("c", false)
+			c.flush("a", "b", "c")
+			c.setOffline("b", false)
+		}, true},
+		"all witnesses lose their disks": {2, func(c *testCluster) {
+			c.killWhileLeaving("a")
+			c.kill("b", "c")
+			c.startEmpty("a")
+			c.startEmpty("b")
+			c.startEmpty("c")
+		}, true},
+		"it loses the next disk, too": {2, func(c *testCluster) { stop(c, "a"); crash(c, "b"); crash(c, "a") }, true},
+		"one replica":                 {1, func(c *testCluster) { stop(c, "a") }, true},
+		"it is the only holder":       {2, func(c *testCluster) { c.write("a", "a"); stop(c, "a") }, true},
+
+		"the other replicas stay": {2, func(c *testCluster) { stop(c, "a") }, false},
+		"a third replica stays":   {3, func(c *testCluster) { stop(c, "a"); crash(c, "b") }, false},
+		"the last replica has flushed": {2, func(c *testCluster) {
+			stop(c, "a")
+			c.flush("b")
+			crash(c, "b")
+		}, false},
+		"the last replica hands over": {2, func(c *testCluster) {
+			stop(c, "a")
+			c.handOver("b", "a")
+			c.startEmpty("b")
+		}, false},
+		"it returns with its disk": {2, func(c *testCluster) {
+			c.stopUnfinished("a")
+			c.start("a")
+			crash(c, "b")
+		}, false},
+		"crashes alone": {2, func(c *testCluster) { crash(c, "a"); crash(c, "b") }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, test.factor, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+				test.history(c)
+				pass(time.Minute)
+				c.flush("a", "b", "c")
+				pass(time.Minute)
+				for _, id := range []string{"a", "b", "c"} {
+					require.Equal(t, test.warns, len(c.warnings(id)) > 0, id)
+				}
+			})
+		})
+	}
+}
+
+func TestWarningOfAGapEnds(t *testing.T) {
+	for name, end := range map[string]func(c *testCluster){
+		"an operator accepts it": func(c *testCluster) {
+			require.False(c.t, c.running["c"].AcceptGap(c.t.Context(), "b"))
+			require.True(c.t, c.running["c"].AcceptGap(c.t.Context(), "a"))
+			pass(viewLifetime)
+		},
+		"the horizon passes": func(*testCluster) { pass(testHorizon) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+				c.stopUnfinished("a")
+				c.kill("b")
+				c.startEmpty("a")
+				c.startEmpty("b")
+				c.flush("a", "b", "c")
+				c.kill("c")
+				c.start("c")
+				missing := c.running["c"].Missing()[0]
+				require.Equal(t, "a "+StateLostDisk, missing.ID+" "+missing.State)
+				require.True(t, missing.Warns && missing.Forgettable())
+				require.Contains(t, missing.Remedy, "POST /ring?forget=a")
+
+				end(c)
+				for _, id := range []string{"a", "b", "c"} {
+					require.Empty(t, c.warnings(id), id)
+				}
+				pass(time.Minute)
+				c.kill("a")
+				require.Empty(t, c.warnings("c"), "the lost disks count as a missing replica no longer")
+			})
+		})
+	}
+}
