@@ -25,6 +25,8 @@ const (
 	bucketFlaky   = "flaky"   // some requests fail, and some of these have had their effect
 	bucketNoPuts  = "no-puts" // writes fail, reads work
 	bucketSlow    = "slow"    // every request takes half a second more
+	// bucketNoChunks makes the writes of chunks fail. All other requests work.
+	bucketNoChunks = "no-chunks"
 	// bucketNoListing is followed by a prefix. A listing fails when it comes to the keys with that prefix.
 	bucketNoListing = "no-listing:"
 	// bucketDown is followed by the kind of a store. Every request to that store fails, and the others work.
@@ -200,7 +202,8 @@ func (b *bucketClient) request(ctx context.Context, key string, do func(context.
 	if strings.HasPrefix(key, busyTenant+"/") {
 		time.Sleep(busyPutTime)
 	}
-	refuses := fault == bucketRefuses || fault == bucketDown+b.store
+	refuses := fault == bucketRefuses || fault == bucketDown+b.store ||
+		(fault == bucketNoChunks && objectClass(key) == "chunk")
 	if refuses || fault == bucketNoPuts && key != "" || fault == bucketFlaky && rand.N(6) == 0 {
 		return errBucket
 	}

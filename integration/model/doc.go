@@ -31,6 +31,9 @@
 // The bucket moves by a plain copy, which gives it new modification times and perhaps a new name. Each time an operator
 // restores some days and migrates them into the running cluster. Chunks are also merged, deleted and expired.
 //
+// In the histories of TestModel/stops the bucket takes no chunks, while one member after the other stops and loses its
+// disk. Its links are slow, or its calls are refused. Then a cluster is scaled down, and a member dies (stops_test.go).
+//
 // In the histories of TestModel/busy the pushes never pause. Each flush, delete request, expiry and restart must end
 // within a bound. Then one member after the other loses its replicas, and no operator flushes (busy_test.go).
 //
@@ -72,6 +75,8 @@
 //     snapshot all the same. The newest snapshots stay, and the last one that has a lost day (judge_backup_test.go).
 //   - A restore of some days brings back their lines, and no deleted line, cancelled request or deleted item.
 //   - An answer has the lines that went to the wrong bucket, or a warning (stores_test.go).
+//   - A stop leaves no line behind while a peer takes lines. A line that a stop has left stays required when its disks
+//     are lost, until the store has reported the gap and an operator has accepted it.
 //   - An alert has the newest of the lines that the reference evaluator counts for it.
 //   - No answer is marked as incomplete without need (promise_test.go). There is no need in a cluster that has been
 //     without faults for a while, if the bucket only fails writes, or 30 seconds after spare replicas have died or

@@ -67,6 +67,7 @@ func (w *world) wipeAtRest(m *member) {
 func (w *world) loseReplicas(m *member) {
 	if m.index < w.cfg.Members {
 		m.lostReplicas = true
+		w.mayHaveGap = w.mayHaveGap || m.mayHaveLeftLines
 		w.oracle.loseReplica()
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
 
@@ -32,6 +33,9 @@ type member struct {
 	knows int
 	// lostReplicas is set from the loss of the member's disk, or its removal by hand, until all lines are flushed.
 	lostReplicas bool
+	// mayHaveLeftLines is set from the beginning of a stop until it ends without an error in the log, or the member has
+	// started again.
+	mayHaveLeftLines bool
 	// started and config are the start time and the configuration of the last process.
 	started  time.Time
 	config   *config.Config
@@ -71,6 +75,8 @@ type process struct {
 	term     *term
 	cancel   context.CancelFunc
 	stopping bool
+	// leavesLines is set once the log says that the stop leaves lines on the disk.
+	leavesLines atomic.Bool
 	// ended is closed when the process has ended or was killed.
 	ended chan struct{}
 	// localCaches are the names of the caches in the process.
@@ -90,6 +96,7 @@ func (p *process) condition() (frozen, dead bool, bucketFault string, changed <-
 // Write adds a line of the process's log to the trace.
 func (p *process) Write(line []byte) (int, error) {
 	if _, dead, _, _ := p.condition(); !dead {
+		p.noteLog(line)
 		p.world.trace("%s %s", p.member, line[:len(line)-1])
 	}
 	return len(line), nil
@@ -104,7 +111,7 @@ func (w *world) start(m *member, alone bool) {
 	if w.cfg.NoWAL && !m.settings.NoWAL {
 		w.loseWAL(m, walRemoved)
 	}
-	m.settings, m.edition = w.cfg.Settings, w.edition
+	m.settings, m.edition, m.mayHaveLeftLines = w.cfg.Settings, w.edition, false
 	w.launch(m, setup, w.oracle.currentTerm())
 }
 
@@ -142,6 +149,7 @@ func (w *world) launch(m *member, setup *config.Setup, t *term) {
 		w.atRest(func() {
 			if m.process == p {
 				p.exited(err)
+				m.mayHaveLeftLines = err != nil || p.leavesLines.Load()
 				w.killAtRest(m)
 			}
 		})

@@ -33,6 +33,7 @@ const (
 	historiesOfChanges   = 10
 	historiesOfState     = 10
 	historiesOfBackups   = 3
+	historiesOfStops     = 4
 	historiesOfShortcuts = 6
 )
 
@@ -55,8 +56,8 @@ func TestModel(t *testing.T) {
 	}
 	shortcuts := &shortcutTable{rows: map[string]map[string]int{}}
 	t.Cleanup(func() {
-		shortcuts.check(t,
-			historiesOfFaults+historiesOfChanges+historiesOfState+historiesOfBackups+historiesOfShortcuts)
+		shortcuts.check(t, historiesOfFaults+historiesOfChanges+historiesOfState+historiesOfBackups+
+			historiesOfStops+historiesOfShortcuts)
 	})
 
 	t.Run("shortcuts", func(t *testing.T) {
@@ -80,6 +81,11 @@ func TestModel(t *testing.T) {
 		}, watchedMetrics...))
 	})
 	t.Run("busy", runBusySeeds)
+	t.Run("stops", func(t *testing.T) {
+		runSeeds(t, shortcuts, historiesOfStops, drawStops, []string{
+			"disks lost after a stop", "gaps accepted", "answers demanded after a scale-down",
+		})
+	})
 	t.Run("changes", func(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfChanges, drawChanges, []string{
 			"operations: " + opExpiry, "lines seen expired", "lines seen back after an expiry",

@@ -55,7 +55,7 @@ func (w *world) classOf(op Op) faultClass {
 			return classSilence
 		}
 	case opBucket:
-		if op.Fault == "" || op.Fault == bucketSlow || op.Fault == bucketNoPuts {
+		if op.Fault == "" || op.Fault == bucketSlow || op.Fault == bucketNoPuts || op.Fault == bucketNoChunks {
 			return classBucketWrites
 		}
 		return classBucketFailure
@@ -87,7 +87,7 @@ func (w *world) disturb(op Op) {
 
 // hasFault reports whether any fault lasts.
 func (w *world) hasFault() bool {
-	if w.namesMayWarn(anyName) {
+	if w.namesMayWarn(anyName) || w.mayHaveGap {
 		return true
 	}
 	return len(w.net.partition.cutOff)+len(w.net.slow) > 0 || slices.ContainsFunc(w.members, func(m *member) bool {
@@ -101,7 +101,7 @@ func (w *world) calm() bool { return !w.hasFault() && time.Since(w.disturbed) >=
 // mustBeComplete reports whether the answers of a member may have neither warnings nor errors.
 func (w *world) mustBeComplete(m *member) bool {
 	switch e := &w.episode; {
-	case w.namesMayWarn(anyName):
+	case w.namesMayWarn(anyName), w.mayHaveGap:
 		return false
 	case w.calm(), e.hasOnly(classBucketWrites):
 		return true

@@ -15,7 +15,7 @@ import (
 // answers are judged.
 var racedKinds = []string{
 	opPush, opDelete, opFlush, opSleep, opStop, opKill, opStart, opFreeze, opThaw,
-	opPartition, opSlow, opBucket, opFill, opFree, opTrap, opAwait,
+	opPartition, opSlow, opBucket, opFill, opFree, opTrap, opAwait, opRetire,
 }
 
 // race starts the second client. It has a head start, so that the next operation meets one of its requests.

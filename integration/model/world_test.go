@@ -51,7 +51,9 @@ type world struct {
 	// sure are the weakest settings under which lines outside the bucket were placed.
 	sure      Settings
 	deadNames []*deadName
-	nonce     int
+	// mayHaveGap is set from the loss of a disk on which a stop may have left lines, until an operator has looked.
+	mayHaveGap bool
+	nonce      int
 	// edition counts the changes of the expiry and of the periods.
 	edition int
 	// bucketName is the bucket of the processes that start now, and wasAstray is set once that was the wrong bucket.
@@ -181,6 +183,10 @@ func (w *world) apply(op Op) {
 		w.request(op)
 	case opStart:
 		w.startMembers(op.Members)
+	case opRetire:
+		w.retire(w.members[op.Members[0]])
+	case opScaleDown:
+		w.scaleDown(op.Members)
 	case opStartAll:
 		w.startAll()
 	case opStopAll:
@@ -290,7 +296,7 @@ func (w *world) injectAtRest(op Op) {
 		case opStop:
 			if m.serving() {
 				w.oracle.mayTransfer()
-				m.process.stopping = true
+				m.process.stopping, m.mayHaveLeftLines = true, true
 				m.process.cancel()
 			}
 		case opFreeze, opThaw:
@@ -399,6 +405,7 @@ func (w *world) settle() {
 		}
 		w.startAll()
 		w.settleNames()
+		w.acceptGaps()
 	}
 	time.Sleep(time.Until(w.disturbed.Add(calmAfter)))
 	for _, l := range w.oracle.all {
