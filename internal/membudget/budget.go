@@ -99,6 +99,8 @@ type holdings struct {
 	budget *Budget
 	// held is what the request has taken, drawn what was taken from the budget for it.
 	held, drawn atomic.Int64
+	// spare is the part of held that TakeSpare and LeaseHalf have taken.
+	spare atomic.Int64
 	// refused is what the request would have held when it last found no room.
 	refused atomic.Int64
 	// attempts counts the attempts of InTurn that run.
@@ -146,7 +148,8 @@ func (a *Account) Take(n int64) error {
 }
 
 // TakeSpare takes n bytes for something optional, such as reading ahead, and reports whether it did. It leaves half of
-// the request's limit and half of the budget to what is needed, and all to requests that wait.
+// the request's limit and half of the budget to what is needed, and all to requests that wait. GiveSpare returns
+// the bytes.
 func (a *Account) TakeSpare(n int64) bool {
 	if a == nil {
 		return true
@@ -157,7 +160,20 @@ func (a *Account) TakeSpare(n int64) bool {
 	if held > b.one/2 || (missing > 0 && tight) {
 		return false
 	}
-	return a.Take(n) == nil
+	a.spare.Add(n) // Needed must not count the bytes, even for a moment.
+	if a.Take(n) != nil {
+		a.spare.Add(-n)
+		return false
+	}
+	return true
+}
+
+// GiveSpare returns n bytes that TakeSpare has taken.
+func (a *Account) GiveSpare(n int64) {
+	if a != nil {
+		a.Give(n)
+		a.spare.Add(-n)
+	}
 }
 
 // draw takes from the budget what is missing for held bytes, and a block if there is one.
@@ -245,6 +261,15 @@ func (a *Account) Held() int64 {
 		return 0
 	}
 	return a.held.Load()
+}
+
+// Needed is Held without the bytes of TakeSpare and LeaseHalf, which are at most half of the limit. These depend on the
+// speed of the bucket and on the member that is asked, so an answer must not depend on them.
+func (a *Account) Needed() int64 {
+	if a == nil {
+		return 0
+	}
+	return a.held.Load() - a.spare.Load()
 }
 
 // Close returns all that the account has taken. What is drawn later is not counted.

@@ -133,3 +133,19 @@ func BenchmarkTake(b *testing.B) {
 		_ = a.Take(100)
 	}
 }
+
+func TestNeededLeavesOutSpareMemory(t *testing.T) {
+	a := New(400, 100).Open()
+	require.NoError(t, a.Take(10))
+	require.True(t, a.TakeSpare(20))
+	require.False(t, a.TakeSpare(30))
+	ctx, end := Scope(With(t.Context(), a))
+	require.NoError(t, LeaseHalf(ctx, 90))
+	require.NoError(t, Lease(ctx, 5))
+	require.Equal(t, []int64{55, 15}, []int64{a.Held(), a.Needed()})
+
+	end()
+	require.NoError(t, LeaseHalf(ctx, 10))
+	a.GiveSpare(20)
+	require.Equal(t, []int64{10, 10}, []int64{a.Held(), a.Needed()})
+}

@@ -22,6 +22,8 @@ func (t *tally) end() int64 { return max(0, t.bytes.Swap(ended)) }
 type scope struct {
 	account *Account
 	leased  tally
+	// spare is the part of leased that LeaseHalf has taken.
+	spare tally
 }
 
 type scopeKey struct{}
@@ -32,7 +34,10 @@ func Scope(ctx context.Context) (inner context.Context, end func()) {
 	if s.account == nil {
 		return ctx, func() {}
 	}
-	return context.WithValue(ctx, scopeKey{}, s), func() { s.account.Give(s.leased.end()) }
+	return context.WithValue(ctx, scopeKey{}, s), func() {
+		s.account.Give(s.leased.end())
+		s.account.spare.Add(-s.spare.end())
+	}
 }
 
 // Lease takes n bytes until the innermost scope of the context ends. It is for code that allocates what its caller
@@ -58,6 +63,15 @@ func Lease(ctx context.Context, n int64) error {
 // LeaseHalf is Lease for memory whose size others decide, such as what peers send. It counts only until the request
 // holds half of its limit. So concurrent requests wait for each other, but the memory alone fails no request.
 func LeaseHalf(ctx context.Context, n int64) error {
-	account := Of(ctx)
-	return Lease(ctx, min(n, account.Limit()/2-account.Held()))
+	s, _ := ctx.Value(scopeKey{}).(*scope)
+	if s == nil {
+		return nil
+	}
+	n = max(0, min(n, s.account.Limit()/2-s.account.Held()))
+	s.account.spare.Add(n)
+	err := Lease(ctx, n)
+	if err != nil || !s.spare.add(n) {
+		s.account.spare.Add(-n)
+	}
+	return err
 }

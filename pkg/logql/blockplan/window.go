@@ -228,7 +228,7 @@ func (w *Window) Leave(t *Ticket) {
 	}
 	if t.spare > 0 {
 		w.spare -= t.spare
-		w.memory.Give(t.spare)
+		w.memory.GiveSpare(t.spare)
 	}
 	*t = Ticket{}
 	w.changed.Broadcast()
@@ -243,6 +243,6 @@ func (w *Window) Close() {
 	if w.watchdog != nil {
 		w.watchdog.Stop()
 	}
-	w.memory.Give(w.spare)
+	w.memory.GiveSpare(w.spare)
 	w.spare = 0
 }

@@ -63,7 +63,7 @@ func (r *logRun) openAhead(item *logItem) bool {
 		return false
 	}
 	if r.blocks.Len() < readAhead*r.q.workers { // Few of the blocks that have arrived are left.
-		r.q.lim.Memory.Give(w.arrived)
+		r.q.lim.Memory.GiveSpare(w.arrived)
 		w.spare, w.arrived = w.spare-w.arrived, 0
 	}
 
@@ -124,5 +124,5 @@ func (r *logRun) endWave() {
 	if r.wave.timer != nil {
 		r.wave.timer.Stop()
 	}
-	r.q.lim.Memory.Give(r.wave.spare)
+	r.q.lim.Memory.GiveSpare(r.wave.spare)
 }

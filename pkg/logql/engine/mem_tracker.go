@@ -112,8 +112,13 @@ func (a *memTracker) holdPlan(n int64) error {
 	return err
 }
 
-// scarce reports whether more than half of the memory that the query may hold is taken, with n bytes to come.
-func (a *memTracker) scarce(n int64) bool { return a.lim.Memory.Held()+n > a.lim.Memory.Limit()/2 }
+// scarce reports whether the query needs more than half of the memory that it may hold, with n bytes to come. What it
+// has read ahead counts only if the query would otherwise be about to fail.
+func (a *memTracker) scarce(n int64) bool {
+	memory := a.lim.Memory
+	limit := memory.Limit()
+	return memory.Needed()+n > limit/2 || memory.Held()+n > limit-limit/16
+}
 
 // giveBack releases the memory of a run at its end. The caller accounts for the result.
 func (a *memTracker) giveBack() { a.lim.Memory.Give(a.memory.Load()) }

@@ -39,7 +39,7 @@ func (s *quantileAccumulator) slide(cpu *cpupool.Slot, b *buckets, out []float64
 	if !s.memory.TakeSpare(bytes) {
 		return false
 	}
-	defer s.memory.Give(bytes)
+	defer s.memory.GiveSpare(bytes)
 
 	w := newSlidingWindow(cpu, s.samples, b, width)
 	if w == nil {

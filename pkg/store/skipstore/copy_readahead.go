@@ -48,7 +48,7 @@ func (s *Store) readCopiesAhead(ctx context.Context, ref *model.ChunkRef, batch 
 		}
 		ahead = append(ahead, b)
 		go func() {
-			defer memory.Give(b.Size)
+			defer memory.GiveSpare(b.Size)
 			download := func() (*downloadedCopies, error) { return s.downloadCopies(ctx, b.group(w.bucket), b) }
 			_, _ = b.downloading.do(ctx, download) // After an error, a chunk that needs the bundle tries again.
 		}()

@@ -103,7 +103,7 @@ func (s *Store) readAhead(ctx context.Context, p *wantedBundle, want skipindex.P
 			return
 		}
 		go func() {
-			defer memory.Give(size)
+			defer memory.GiveSpare(size)
 			s.readRunsAhead(ctx, next, want, remote, next.number < p.number)
 		}()
 	}
