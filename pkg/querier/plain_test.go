@@ -41,7 +41,7 @@ func againstPlain(t *testing.T, seed uint64) (queries int) {
 	})
 	const span = 3 * time.Hour
 	begin := w.now.Add(-span).UnixNano()
-	entries := r.MoveLabels(r.Entries(200+r.IntN(300), begin, span))
+	entries := r.TieStreams(r.MoveLabels(r.Entries(200+r.IntN(300), begin, span)))
 	write := func(list []refeval.Entry) {
 		for i := range list {
 			w.logs["t"].Add(list[i].Stream, list[i].Entry)
@@ -51,7 +51,7 @@ func againstPlain(t *testing.T, seed uint64) (queries int) {
 	there := len(entries) / 2
 	write(entries[:there])
 	var asked []difftest.Params
-	for n := range 36 {
+	for n := range 42 {
 		if r.IntN(5) == 0 && there < len(entries) {
 			more := min(len(entries), there+r.IntN(100))
 			write(entries[there:more])
@@ -59,9 +59,13 @@ func againstPlain(t *testing.T, seed uint64) (queries int) {
 		}
 		p, err := difftest.RandomParams(r, begin, span)
 		// Few random queries have a quantile, which members evaluate in a way of its own.
-		wantsQuantile := n >= 30
+		wantsQuantile := n >= 36
 		for wantsQuantile && err == nil && !strings.Contains(p.Text, syntax.OpQuantileOverTime) {
 			p, err = difftest.RandomParams(r, begin, span)
+		}
+		if _, isMetric := p.Expr.(syntax.SampleExpr); isMetric && n >= 30 && !wantsQuantile {
+			p.Text = r.OverTies()
+			p.Expr, err = syntax.Parse(p.Text)
 		}
 		require.NoError(t, err, p.Text)
 		if !wantsQuantile && len(asked) > 0 && r.IntN(3) == 0 {

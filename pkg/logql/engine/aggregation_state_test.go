@@ -84,7 +84,7 @@ func TestStores(t *testing.T) {
 			parts := []accumulator{newStore(b), newStore(b), newStore(b)}
 			for _, i := range r.Perm(len(samples)) {
 				if j := b.index(samples[i].ts); b.wanted(j) {
-					parts[r.IntN(3)].add(j, samples[i].ts, samples[i].v)
+					parts[r.IntN(3)].add(j, samplePosition{ts: samples[i].ts}, samples[i].v)
 				}
 			}
 			parts[0].merge(nil, parts[1])
@@ -112,7 +112,7 @@ func TestExtremesPassOverNaN(t *testing.T) {
 	for name, want := range map[string]float64{"min": 3, "max": 5} {
 		s := newStores[name](b)
 		for _, v := range []float64{math.NaN(), 3, math.NaN(), 5} {
-			s.add(0, 1, v)
+			s.add(0, samplePosition{ts: 1}, v)
 		}
 		out, has := make([]float64, 1), make([]bool, 1)
 		s.evaluate(nil, b, out, has)

@@ -40,8 +40,8 @@ func (w *worker) addSummary(b *binding, s *blockplan.Step) bool {
 	if w.plan.additive {
 		w.grown += o.series.sum.addCell(j, float64(summary.Entries))
 	} else {
-		w.grown += o.series.accumulator.add(j, s.First, summary.Least)
-		w.grown += o.series.accumulator.add(j, s.First, summary.Greatest)
+		w.grown += o.series.accumulator.add(j, samplePosition{ts: s.First}, summary.Least)
+		w.grown += o.series.accumulator.add(j, samplePosition{ts: s.First}, summary.Greatest)
 	}
 	return true
 }

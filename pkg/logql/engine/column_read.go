@@ -337,7 +337,7 @@ func (w *worker) extremeRun(b *binding, s *blockplan.Step, i, end, j int) error 
 // addRun adds entries from i to end, which are in bucket j.
 func (w *worker) addRun(b *binding, s *blockplan.Step, i, end, j int) error {
 	r := &w.columns
-	ts := s.First
+	at := samplePosition{ts: s.First, stream: b.stream.rank}
 	for ; i < end; i++ {
 		k := r.outcome(r.numbers[i])
 		if k == 0 {
@@ -365,19 +365,29 @@ func (w *worker) addRun(b *binding, s *blockplan.Step, i, end, j int) error {
 			}
 		}
 		if len(r.times.Ticks) > i {
-			ts = r.times.Ticks[i] * r.times.Unit
+			at.ts = r.times.Ticks[i] * r.times.Unit
+		}
+		if w.plan.timed && r.followsLine(i) {
+			r.lines = append(r.lines, int32(i))
+			continue
 		}
 		w.passed++
 		if w.hashes != nil {
 			w.unchecked = append(w.unchecked, r.hashOf(i, o.id))
 		}
 		if w.plan.nesting != nil {
-			w.grown += o.series.accumulator.(*nestedAccumulator).addTo(o.id, j, ts, value)
+			w.grown += o.series.accumulator.(*nestedAccumulator).addTo(o.id, j, at, value)
 			continue
 		}
-		w.grown += o.series.accumulator.add(j, ts, value)
+		w.grown += o.series.accumulator.add(j, at, value)
 	}
 	return nil
+}
+
+// followsLine reports whether an entry has the timestamp of an earlier one whose line must be read. Lines are added
+// after the columns, so its line must be read as well, or the two would change places.
+func (r *columnReader) followsLine(i int) bool {
+	return len(r.lines) > 0 && r.times.Ticks[r.lines[len(r.lines)-1]] == r.times.Ticks[i]
 }
 
 // outcome returns the number of a combination's outcome, 0 if it is unknown.

@@ -37,9 +37,9 @@ func (w *worker) addTally(b *binding, s *blockplan.Step, j int) bool {
 		case w.plan.additive:
 			w.grown += o.series.sum.addCell(j, float64(count))
 		case r.unwrapped != nil && r.samples[i].ok:
-			w.grown += o.series.accumulator.add(j, s.First, r.samples[i].v)
+			w.grown += o.series.accumulator.add(j, samplePosition{ts: s.First}, r.samples[i].v)
 		default:
-			w.grown += o.series.accumulator.add(j, s.First, o.value)
+			w.grown += o.series.accumulator.add(j, samplePosition{ts: s.First}, o.value)
 		}
 	}
 	return true

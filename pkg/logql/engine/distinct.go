@@ -21,7 +21,7 @@ type distinctAccumulator struct {
 	lastBucket int
 }
 
-func (a *distinctAccumulator) add(j int, _ int64, v float64) (grown int64) {
+func (a *distinctAccumulator) add(j int, _ samplePosition, v float64) (grown int64) {
 	if a.last == nil || a.lastBucket != j {
 		if a.last, a.lastBucket = a.sets[j], j; a.last == nil {
 			if a.sets == nil {

@@ -42,7 +42,7 @@ func TestDistinctAgainstSets(t *testing.T) {
 			if !b.wanted(j) || j%7 == 3 {
 				continue
 			}
-			workers[r.IntN(2)].add(j, 0, float64(value))
+			workers[r.IntN(2)].add(j, samplePosition{}, float64(value))
 			for k := range want {
 				if b.from[k] <= j && j < b.to[k] {
 					want[k][value] = true
@@ -70,7 +70,7 @@ func TestDistinctOfMillions(t *testing.T) {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		for i := range values {
-			workers[i%2].add(0, 0, float64(i+1))
+			workers[i%2].add(0, samplePosition{}, float64(i+1))
 		}
 		workers[0].merge(nil, workers[1])
 		got := []float64{0}

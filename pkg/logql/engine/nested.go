@@ -25,6 +25,8 @@ type nesting struct {
 	// inner returns the accumulator of an inner series, whose values are divided by per.
 	inner func(b *buckets) accumulator
 	per   float64
+	// timed is the field of that name in rangePlan.
+	timed bool
 	// outer returns the accumulator of a group, which has one bucket for each step.
 	outer func(b *buckets) accumulator
 }
@@ -35,7 +37,9 @@ type nestedAccumulator struct {
 	buckets *buckets
 	series  map[pipeline.SeriesID]innerSeries
 	// listed has the samples of the series without an accumulator.
-	listed       []listedSample
+	listed []listedSample
+	// streams has the rank of each listed sample's stream, if the plan is timed.
+	streams      []int32
 	accumulators []accumulator
 	// scarce is set once shrink was called.
 	scarce bool
@@ -59,20 +63,23 @@ func (n *nesting) newAccumulator(b *buckets) accumulator {
 	return &nestedAccumulator{nesting: n, buckets: b, series: map[pipeline.SeriesID]innerSeries{}}
 }
 
-func (*nestedAccumulator) add(int, int64, float64) int64 {
+func (*nestedAccumulator) add(int, samplePosition, float64) int64 {
 	panic("BUG: the sample of a nested aggregation has no series")
 }
 
 // addTo adds a sample of an inner series to bucket j. It returns the bytes of memory that this took.
-func (a *nestedAccumulator) addTo(id pipeline.SeriesID, j int, ts int64, v float64) int64 {
+func (a *nestedAccumulator) addTo(id pipeline.SeriesID, j int, at samplePosition, v float64) int64 {
 	s, known := a.series[id]
 	if known && (s.samples == 0 || s.samples == maxListed) {
 		to, grown := a.accumulatorOf(id, s)
-		return grown + to.add(j, ts, v)
+		return grown + to.add(j, at, v)
 	}
 
 	a.series[id] = innerSeries{samples: s.samples + 1, at: int32(len(a.listed))}
-	a.listed = append(a.listed, listedSample{timed: timed{ts, v}, bucket: int32(j), previous: s.at})
+	a.listed = append(a.listed, listedSample{timed: timed{at.ts, v}, bucket: int32(j), previous: s.at})
+	if a.timed {
+		a.streams = append(a.streams, at.stream)
+	}
 	if known {
 		return listedBytes
 	}
@@ -88,7 +95,7 @@ func (a *nestedAccumulator) accumulatorOf(id pipeline.SeriesID, s innerSeries) (
 	if a.scarce {
 		grown += shrink(to)
 	}
-	a.eachListed(s, func(l *listedSample) { grown += to.add(int(l.bucket), l.ts, l.v) })
+	a.eachListed(s, func(j int, at samplePosition, v float64) { grown += to.add(j, at, v) })
 	a.keep(id, to)
 	return to, grown
 }
@@ -99,11 +106,16 @@ func (a *nestedAccumulator) keep(id pipeline.SeriesID, of accumulator) {
 }
 
 // eachListed visits the listed samples of a series in the order in which they were added.
-func (a *nestedAccumulator) eachListed(s innerSeries, visit func(*listedSample)) {
+func (a *nestedAccumulator) eachListed(s innerSeries, visit func(j int, at samplePosition, v float64)) {
 	if s.samples > 1 {
 		a.eachListed(innerSeries{samples: s.samples - 1, at: a.listed[s.at].previous}, visit)
 	}
-	visit(&a.listed[s.at])
+	l := &a.listed[s.at]
+	at := samplePosition{ts: l.ts}
+	if a.timed {
+		at.stream = a.streams[s.at]
+	}
+	visit(int(l.bucket), at, l.v)
 }
 
 func (a *nestedAccumulator) merge(cpu *cpupool.Slot, other accumulator) (grown int64) {
@@ -113,7 +125,7 @@ func (a *nestedAccumulator) merge(cpu *cpupool.Slot, other accumulator) (grown i
 			break
 		}
 		if s.samples > 0 {
-			o.eachListed(s, func(l *listedSample) { grown += a.addTo(id, int(l.bucket), l.ts, l.v) })
+			o.eachListed(s, func(j int, at samplePosition, v float64) { grown += a.addTo(id, j, at, v) })
 			grown -= innerBytes + listedBytes*int64(s.samples) // The other accumulator is garbage now.
 			continue
 		}
@@ -146,7 +158,7 @@ func (a *nestedAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float6
 		from, to := b.stepsOver(firstBucket, lastBucket+1)
 		for k := from; k < to; k++ {
 			if has[k] {
-				group.add(k, 0, out[k]/a.per)
+				group.add(k, samplePosition{}, out[k]/a.per)
 				out[k], has[k] = 0, false
 			}
 		}
@@ -167,9 +179,9 @@ func (a *nestedAccumulator) evaluate(cpu *cpupool.Slot, b *buckets, out []float6
 			scratch = a.inner(b)
 		}
 		first, last := math.MaxInt, 0
-		a.eachListed(s, func(l *listedSample) {
-			scratch.add(int(l.bucket), l.ts, l.v)
-			first, last = min(first, int(l.bucket)), max(last, int(l.bucket))
+		a.eachListed(s, func(j int, at samplePosition, v float64) {
+			scratch.add(j, at, v)
+			first, last = min(first, j), max(last, j)
 		})
 		fold(scratch, first, last)
 	}
@@ -187,7 +199,7 @@ func (w *worker) addNested(b *binding, pipe *pipeline.Stream, j int, ts int64, l
 	}
 	group := w.groupOf(b, key).accumulator.(*nestedAccumulator)
 	w.passed++
-	w.grown += group.addTo(id, j, ts, v)
+	w.grown += group.addTo(id, j, samplePosition{ts: ts, stream: b.stream.rank}, v)
 	return nil
 }
 

@@ -25,7 +25,7 @@ func TestPlainSpellingsAgainstPlain(t *testing.T) {
 	for seed := range difftest.Seeds(t, "COLUMN_SEED", 100) {
 		s, asker := fieldgen.NewPanelScene(seed), newColumnAsker()
 		s.Searches, s.Truncates = seed%8 == 0, seed%3 == 0
-		views := sceneViews(s, entries)[:2] // Both tenants together have ties, on which first_over_time depends.
+		views := sceneViews(s, entries)
 		for range 25 {
 			p, err := difftest.SceneParams(s, sceneBegin, entries*time.Second)
 			require.NoError(t, err, p.Text)

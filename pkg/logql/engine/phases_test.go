@@ -54,9 +54,9 @@ func TestWindowsOfEveryRangeOpEndWithTheirQuery(t *testing.T) {
 				reachesLastStep := func(cpu *cpupool.Slot) bool {
 					a := plan.newAccumulator(b)
 					for j := b.len() - 100; j < b.len(); j++ {
-						a.add(j, b.bounds[j+1], float64(j))
+						a.add(j, samplePosition{ts: b.bounds[j+1]}, float64(j))
 					}
-					a.add(0, b.bounds[1], 0)
+					a.add(0, samplePosition{ts: b.bounds[1]}, 0)
 					switch form {
 					case "shrunk":
 						shrink(a)

@@ -38,7 +38,7 @@ func TestAgainstPlain(t *testing.T) {
 		}
 		r := refeval.NewRandom(seed).WithSearches()
 		begin, span := int64(1_700_000_000e9), 10*time.Minute
-		entries := r.MoveLabels(r.Entries(20+r.IntN(100), begin, span))
+		entries := r.TieStreams(r.MoveLabels(r.Entries(20+r.IntN(100), begin, span)))
 		cached := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 8 << 20, QueueBytes: 64 << 20}, nil)}
 		src := enginetest.New(plainLayouts[r.IntN(len(plainLayouts))])
 		order := r.Perm(len(entries)) // lines arrive out of order

@@ -92,7 +92,7 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed pushdown, levels pipeline
 	p.countRewrites()
 	setAccumulator(p)
 	if p.placement == nestedInScan {
-		p.nesting = &nesting{inner: p.newAccumulator, per: p.per, outer: vectorAccumulators[p.outer]}
+		p.nesting = &nesting{inner: p.newAccumulator, per: p.per, timed: p.timed, outer: vectorAccumulators[p.outer]}
 		p.newAccumulator, p.per = p.nesting.newAccumulator, 1
 		p.additive, p.extreme = false, false
 	}

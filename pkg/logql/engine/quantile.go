@@ -26,9 +26,9 @@ func newQuantileAccumulator(q float64, b *buckets, memory *membudget.Account) *q
 	return &quantileAccumulator{sampleAccumulator: sampleAccumulator{value: quantileOf(q)}, q: q, buckets: b, memory: memory}
 }
 
-func (s *quantileAccumulator) add(j int, ts int64, v float64) int64 {
+func (s *quantileAccumulator) add(j int, at samplePosition, v float64) int64 {
 	if s.sketches == nil {
-		return s.sampleAccumulator.add(j, ts, v)
+		return s.sampleAccumulator.add(j, at, v)
 	}
 	return s.count(j, binOf(v), 1)
 }

@@ -100,7 +100,7 @@ func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Mat
 				if !b.wanted(j) {
 					return nil, fmt.Errorf("cannot join a quantile: a sample is in bucket %d of %d", j, b.len())
 				}
-				all.add(j, b.bounds[j+1], point.V)
+				all.add(j, samplePosition{ts: b.bounds[j+1]}, point.V)
 			}
 		}
 		clear(c.has)

@@ -81,7 +81,7 @@ func quantileOfMany(n int, memory *membudget.Account, value func(*rand.Rand) flo
 	r := rand.New(rand.NewPCG(1, 1))
 	a := newQuantileAccumulator(0.5, newBuckets(steps{start: int64(n), step: 1, n: 20}, time.Duration(n), 0), memory)
 	for i := range n {
-		a.add(0, int64(1+i), value(r))
+		a.add(0, samplePosition{ts: int64(1 + i)}, value(r))
 	}
 	return a
 }

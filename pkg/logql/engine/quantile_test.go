@@ -59,11 +59,11 @@ func TestQuantileStoreShrinks(t *testing.T) {
 	for range 50_000 {
 		ts, v := first+r.Int64N(last-first), 100+20*r.NormFloat64()
 		j := b.index(ts)
-		bytes += exact.add(j, ts, v)
+		bytes += exact.add(j, samplePosition{ts: ts}, v)
 		if r.IntN(2) == 0 {
-			early.add(j, ts, v)
+			early.add(j, samplePosition{ts: ts}, v)
 		} else {
-			late.add(j, ts, v)
+			late.add(j, samplePosition{ts: ts}, v)
 		}
 	}
 	early.merge(nil, late) // one has samples, the other one sketches

@@ -26,7 +26,9 @@ var rangeAccumulators = map[string]func(p *rangePlan){
 // useSamples keeps all samples, which suits any function.
 func useSamples(value windowFunc) func(*rangePlan) {
 	return func(p *rangePlan) {
-		p.newAccumulator = func(*buckets) accumulator { return &sampleAccumulator{value: value} }
+		p.newAccumulator = func(*buckets) accumulator {
+			return &orderedAccumulator{sampleAccumulator: sampleAccumulator{value: value}}
+		}
 	}
 }
 

@@ -85,6 +85,9 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 	if streams, err = s.q.exclude(ctx, streams, s.plan.pipe, s.planner); err != nil || len(streams) == 0 {
 		return &counted.series, err
 	}
+	if s.plan.timed {
+		rankStreams(s.q.cpu, streams)
+	}
 	if s.plan.mayUseUniqueLabel() && !uniqueLabelSwitch.Off() {
 		// Totals and bounds answer no chunk of a nested aggregation, so nothing is counted yet.
 		if set, err := s.readByUniqueLabel(ctx, streams); set != nil || err != nil {

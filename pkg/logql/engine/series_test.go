@@ -16,12 +16,12 @@ func TestKeyTable(t *testing.T) {
 	for i := range 2 * keys {
 		r, grown := a.get(fmt.Append(nil, i%keys), newStore)
 		require.Equal(t, i < keys, grown > 0)
-		r.sum.add(0, 0, 1)
+		r.sum.add(0, samplePosition{}, 1)
 	}
 	require.Len(t, a.all, keys)
 	for i := keys / 2; i < 2*keys; i++ {
 		r, _ := b.get(fmt.Append(nil, i), newStore)
-		r.sum.add(0, 0, 10)
+		r.sum.add(0, samplePosition{}, 10)
 	}
 	a.merge(nil, &b)
 	require.Len(t, a.all, 2*keys)

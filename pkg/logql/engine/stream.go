@@ -20,6 +20,8 @@ type stream struct {
 	labels labels.Labels
 	// chunks are ordered by their first timestamp.
 	chunks []blockplan.Chunk
+	// rank orders the streams of a scan whose samples need an order (sample_ties.go). Otherwise it is 0.
+	rank int32
 }
 
 // The memory of a selected stream and of a selected chunk.
@@ -122,7 +124,10 @@ func dropRepeats(chunks []blockplan.Chunk) []blockplan.Chunk {
 		seen[key] = true
 		return repeat
 	})
-	slices.SortStableFunc(chunks, func(a, b blockplan.Chunk) int { return cmp.Compare(a.First, b.First) })
+	// The ends decide, too, so that the order of ties does not depend on which chunks are still in memory.
+	slices.SortStableFunc(chunks, func(a, b blockplan.Chunk) int {
+		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last))
+	})
 	return chunks
 }
 

@@ -117,8 +117,8 @@ type dividingAccumulator struct {
 	per float64
 }
 
-func (a *dividingAccumulator) add(j int, ts int64, v float64) int64 {
-	return a.accumulator.add(j, ts, v/a.per)
+func (a *dividingAccumulator) add(j int, at samplePosition, v float64) int64 {
+	return a.accumulator.add(j, at, v/a.per)
 }
 
 func (a *dividingAccumulator) merge(cpu *cpupool.Slot, other accumulator) int64 {

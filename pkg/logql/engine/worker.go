@@ -408,10 +408,11 @@ func (w *worker) addEntry(b *binding, batch *chunk.Batch, e pipeline.Selected, j
 	if w.hashes != nil {
 		w.unchecked = append(w.unchecked, hashOfID(w.id))
 	}
+	at := samplePosition{ts: batch.Ts[i], stream: b.stream.rank}
 	if sum := series.sum; sum != nil {
-		w.grown += sum.add(j, batch.Ts[i], v)
+		w.grown += sum.add(j, at, v)
 	} else {
-		w.grown += series.accumulator.add(j, batch.Ts[i], v)
+		w.grown += series.accumulator.add(j, at, v)
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func (p *Pipeline) columnShape() shape {
 
 // hasFieldColumns reports whether columns can replace a parser. behind are the stages after the parser.
 func (p *Pipeline) hasFieldColumns(parser syntax.Stage, behind []syntax.Stage) bool {
-	if p.hints.required.all || (p.ordered && !p.grouped) {
+	if p.hints.required.all {
 		return false
 	}
 	if !p.hints.bounded {

@@ -27,12 +27,12 @@ func TestColumnShape(t *testing.T) {
 		`count_over_time({app="a"} | json [1m])`,
 		`count_over_time({app="a"} | json a, b, c, d, e, f, g [1m])`,
 		"sum(bytes_over_time({app=`a`} | json | line_format `{{.y}}` [1m]))",
-		`last_over_time({app="a"} | json | keep x | unwrap x [1m])`,
 		`sum without (x) (count_over_time({app="a"} | json [1m]))`,
 		`sum by (x) (bytes_over_time({app="a"} | unpack [1m]))`,
 	} {
 		require.Equal(t, noShape, buildSample(t, text).shape, text)
 	}
+	require.Equal(t, lineShape, buildSample(t, `last_over_time({app="a"} | json | keep x | unwrap x [1m])`).shape)
 }
 
 // TestSelectiveQueriesBuildNoColumns has queries that parse few of their lines, while a build would parse them all.

@@ -31,7 +31,7 @@ const maxNamedFields = 6
 // templates are nil unless all of them are simple. Such a template fails only by its length, which Columnar.Covers
 // rules out for each block. So it is left out if nothing reads its line, even if the query reads errors.
 func (p *Pipeline) columnStages() (stages []syntax.Stage, templates [][]templatefunc.Segment) {
-	if p.ordered || formatColumnsSwitch.Off() {
+	if formatColumnsSwitch.Off() {
 		return p.written, nil
 	}
 	printsError := func(seg templatefunc.Segment) bool { return isErrorLabel(seg.Label) }

@@ -29,9 +29,6 @@ type Pipeline struct {
 	groupBy []string // sorted, each name once
 	grouped bool
 	exclude []string
-	// ordered is set if the order of samples matters. Of streams with equal timestamps, the one that is read first then
-	// decides, and with columns that differs between runs far more often than with lines.
-	ordered bool
 	// byError is set if results are grouped by the error label, so that errors are a part of the answer.
 	byError bool
 	// allErrors is set if parsers must find the errors that they would find without a grouping.
@@ -98,7 +95,7 @@ func BuildMerged(agg *syntax.RangeAggregation, groupBy *syntax.Grouping) (*Pipel
 
 func compileSample(agg *syntax.RangeAggregation, groupBy *syntax.Grouping, allErrors bool) (*Pipeline, error) {
 	p := &Pipeline{sample: true, bytes: agg.Properties().LineLength, regexps: &templatefunc.RegexpCache{}}
-	p.allErrors, p.ordered = allErrors, !agg.Properties().IgnoresTimes
+	p.allErrors = allErrors
 	var stages []syntax.Stage
 	if agg.Query != nil {
 		stages = agg.Query.Stages

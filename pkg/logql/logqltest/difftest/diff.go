@@ -102,7 +102,7 @@ func show(l map[string]string) string {
 
 // DiffMetric is DiffLogs for a metric query.
 func DiffMetric(entries []refeval.Entry, p Params, answer Answer) string {
-	m := &refeval.Metric{Entries: entries}
+	m := &refeval.Metric{Entries: entries, InArrivalOrder: p.InArrivalOrder}
 	expr := p.Expr.(syntax.SampleExpr)
 	if p.Instant {
 		p.Start = p.End

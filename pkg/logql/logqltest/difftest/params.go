@@ -21,6 +21,8 @@ type Params struct {
 
 	// Instant is for a metric query.
 	Instant bool
+	// InArrivalOrder is the field of that name in refeval.Metric.
+	InArrivalOrder bool
 
 	// These are for a log query.
 	Direction  model.Direction

@@ -1,11 +1,11 @@
 package refeval
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"math/big"
 	"slices"
-	"sort"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -34,6 +34,8 @@ var (
 // Metric evaluates metric queries over entries.
 type Metric struct {
 	Entries []Entry
+	// InArrivalOrder is set if the store has the entries of each stream in their order here, also those of one timestamp.
+	InArrivalOrder bool
 	// Unread are the values that could not be parsed as numbers, sizes or durations.
 	Unread []string
 	taken  map[*syntax.RangeAggregation][]taken
@@ -166,8 +168,10 @@ func (q *Metric) window(agg *syntax.RangeAggregation, at int64, around *syntax.G
 	}
 	var out []Sample
 	for _, list := range groups {
-		sort.SliceStable(list, func(i, j int) bool { return list[i].time < list[j].time })
-		if dependsOnTies(agg, list) {
+		slices.SortStableFunc(list, func(a, b taken) int {
+			return cmp.Or(cmp.Compare(a.time, b.time), labels.Compare(a.entry.Stream, b.entry.Stream))
+		})
+		if !q.InArrivalOrder && dependsOnTies(agg, list) {
 			return nil, ErrUnsure
 		}
 		if v, ok := overTime(agg, list, start, at); ok {
@@ -181,13 +185,15 @@ func (q *Metric) window(agg *syntax.RangeAggregation, at int64, around *syntax.G
 	return out, nil
 }
 
-// dependsOnTies reports whether an aggregation depends on the order of sorted samples that have the same timestamp.
+// dependsOnTies reports whether an aggregation depends on the order of sorted samples that have the same timestamp
+// and the same stream.
 func dependsOnTies(agg *syntax.RangeAggregation, list []taken) bool {
 	if agg.Op != syntax.OpFirstOverTime && agg.Op != syntax.OpLastOverTime && agg.Op != syntax.OpRateCounter {
 		return false
 	}
 	for i := 1; i < len(list); i++ {
-		if list[i].time == list[i-1].time && (list[i].value != list[i-1].value || agg.Op == syntax.OpRateCounter) {
+		isTie := list[i].time == list[i-1].time && labels.Equal(list[i].entry.Stream, list[i-1].entry.Stream)
+		if isTie && (list[i].value != list[i-1].value || agg.Op == syntax.OpRateCounter) {
 			return true
 		}
 	}
@@ -217,7 +223,7 @@ func overTime(agg *syntax.RangeAggregation, list []taken, start, end int64) (flo
 	case syntax.OpRate, syntax.OpBytesRate:
 		return sum(values) / agg.Range.Seconds(), true
 	case syntax.OpRateCounter:
-		return increase(list, start, end) / agg.Range.Seconds(), len(list) > 1
+		return increase(list, start, end) / agg.Range.Seconds(), list[0].time < list[len(list)-1].time
 	case syntax.OpAvgOverTime:
 		return mean(values), true
 	case syntax.OpMinOverTime:

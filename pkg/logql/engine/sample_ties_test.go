@@ -1,0 +1,62 @@
+package engine_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql/columns"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/logqltest/refeval"
+)
+
+// TestTiesAgainstPlain has entries with equal timestamps, within streams and between them. Each query reads lines
+// first, and columns later.
+func TestTiesAgainstPlain(t *testing.T) {
+	begin, span := int64(1_700_000_000e9), 10*time.Minute
+	rounds, byColumns := 0, int64(0)
+	for seed := range difftest.Seeds(t, "PLAIN_SEED", 40) {
+		rounds++
+		r := refeval.NewRandom(seed)
+		entries := r.Entries(50+r.IntN(300), begin, span)
+		for i := range entries {
+			// Columns serve these functions only if the skip index has exact timestamps.
+			entries[i].Timestamp = begin + int64(i+1)*1e9
+			// Most random lines have no number. Columns leave the lines with an error undecided.
+			forms := []string{"level=info n=%d", `{"level":"warn","n":%d}`, `{"n":%d,"cut":`, `n=%d bad=pair=x`}
+			if k := r.IntN(5); k < len(forms) {
+				entries[i].Line = fmt.Sprintf(forms[k], r.IntN(100))
+			}
+		}
+		entries = r.TieAll(r.MoveLabels(entries))
+		layouts := []enginetest.Options{
+			{BlockEntries: 7, ChunkEntries: 20},
+			{BlockEntries: 7, ChunkEntries: 20, Live: true, Described: sharply},
+			{BlockEntries: 500, ChunkEntries: 500, Described: sharply},
+		}
+		src := enginetest.New(layouts[r.IntN(len(layouts))])
+		for _, e := range entries {
+			src.Add(e.Stream, e.Entry)
+		}
+
+		cached := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 8 << 20, QueueBytes: 64 << 20}, nil)}
+		for range 8 {
+			p := rangeParams(t, r.OverTies(), begin, span)
+			p.InArrivalOrder = true
+			for range 3 {
+				diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
+					res, err := cached.Run(t.Context(), src, p.Request(), engine.Limits{})
+					cached.Columns.Wait()
+					byColumns += res.Stats.BlocksColumnar
+					return res.Value, err
+				})
+				require.Empty(t, diff, "PLAIN_SEED=%d: %s", seed, p.Text)
+			}
+		}
+	}
+	require.True(t, byColumns > 0 || rounds < 20, "no block was answered by columns")
+}
