@@ -12,6 +12,9 @@
 //	api        entries for the push API, each as {"line": "...", "metadata": {...}}
 //	otlp       OpenTelemetry records with plain JSON values. {"resource": {...}} applies to the records below it
 //
+// The files names-* and joining-* have no single format. They are there so that a name that is lost from the tables of
+// IDs, levels and durations, or a lost rule of joining, changes a reading. A new name needs an entry there.
+//
 // Input lines begin with ">". In them ␛ stands for the escape character, and ␠ for a blank at the end. The test writes
 // all other lines. It puts the readings of each entry below the input lines of that entry, so the record also shows
 // which lines were joined. Empty readings are left out, and <line> stands for the whole stored line.

@@ -1,6 +1,7 @@
 package readings
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -171,10 +172,25 @@ func (s *section) isText() bool { return s.form == formFile || s.form == formCon
 
 var runtimePrefix = regexp.MustCompile(`^\S+ std(out|err) F ?`)
 
-// textOf returns an input line without the prefix of a container runtime.
+// journalEntry has the fields of a line of journalctl -o json that decide where readings are printed.
+type journalEntry struct {
+	Time    string `json:"__REALTIME_TIMESTAMP"`
+	Message string `json:"MESSAGE"`
+	Partial string `json:"CONTAINER_PARTIAL_MESSAGE"`
+}
+
+func journalEntryOf(line string) (e journalEntry, ok bool) {
+	err := json.Unmarshal([]byte(line), &e)
+	return e, err == nil && e.Time != ""
+}
+
+// textOf returns an input line without the prefix of a container runtime, and without the fields of the journal.
 func (s *section) textOf(line string) string {
 	if s.form == formContainer {
 		return runtimePrefix.ReplaceAllString(line, "")
+	}
+	if e, ok := journalEntryOf(line); ok {
+		return e.Message
 	}
 	return line
 }
@@ -194,7 +210,12 @@ func (s *section) inputByEntry() [][]string {
 			continue
 		}
 		lines := strings.Split(strings.TrimSpace(e.line), "\n")
-		isFirst := func(line string) bool { return strings.TrimSpace(s.textOf(line)) == strings.TrimSpace(lines[0]) }
+		isFirst := func(line string) bool {
+			if part, ok := journalEntryOf(line); ok && part.Partial != "" {
+				return strings.HasPrefix(e.line, part.Message)
+			}
+			return strings.TrimSpace(s.textOf(line)) == strings.TrimSpace(lines[0])
+		}
 		next += max(0, slices.IndexFunc(s.input[next:], isFirst))
 		if i > 0 {
 			starts[i] = next
