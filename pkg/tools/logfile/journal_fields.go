@@ -30,7 +30,7 @@ func keepsJournalField(name string) bool {
 		return true
 	case "SYSLOG_PID", "SYSLOG_TIMESTAMP", "SYSLOG_RAW",
 		"CONTAINER_ID_FULL", "CONTAINER_LOG_EPOCH", "CONTAINER_LOG_ORDINAL",
-		"CONTAINER_PARTIAL_ID", "CONTAINER_PARTIAL_ORDINAL", "CONTAINER_PARTIAL_LAST":
+		"CONTAINER_PARTIAL_ORDINAL", "CONTAINER_PARTIAL_LAST":
 		return false // They repeat other fields, or the order of the entries.
 	case "COREDUMP", "COREDUMP_ENVIRON", "COREDUMP_CMDLINE", "COREDUMP_OPEN_FDS", "OBJECT_CMDLINE":
 		return false // The state of a process has its secrets.
@@ -77,6 +77,7 @@ func (j journalEntry) take(name string) string {
 func (j journalEntry) describe(e *Entry) {
 	e.Text = bytes.TrimSuffix(e.Text, []byte{'\n'}) // Podman keeps the end of each line.
 	e.partial = j.take("CONTAINER_PARTIAL_MESSAGE") == "true"
+	e.partialID = j.take("CONTAINER_PARTIAL_ID")
 	e.hasOwnPriority = j["PRIORITY"] != "" && j.hasOwnPriority()
 	e.Metadata = j.metadata(e.Text)
 }

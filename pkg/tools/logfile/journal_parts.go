@@ -18,7 +18,9 @@ import (
 // maxBehindPartial bounds the lines that partial lines hold back while the journal's clock stands still.
 const maxBehindPartial = 10_000
 
-// addToPartial appends an entry to the partial line of its sender, and reports whether there is such a line.
+// addToPartial appends an entry to the partial line that has its sender and its ID, and reports whether there is such a
+// line. The last words of a container are partial if they lack a line feed. Only the ID keeps them apart from the
+// first line of the container's next run.
 func (j *joiner) addToPartial(e *Entry) bool {
 	for len(j.partial) > 0 {
 		isOverdue := time.Duration(e.Time-j.partial[0].seen).Abs() > maxWait || len(j.queue) > maxBehindPartial
@@ -27,7 +29,9 @@ func (j *joiner) addToPartial(e *Entry) bool {
 		}
 		j.endPartial(0)
 	}
-	i := slices.IndexFunc(j.partial, func(l *sourceLine) bool { return hasSameSender(l.Metadata, e.Metadata) })
+	i := slices.IndexFunc(j.partial, func(l *sourceLine) bool {
+		return l.partialID == e.partialID && hasSameSender(l.Metadata, e.Metadata)
+	})
 	if i < 0 {
 		return false
 	}

@@ -82,6 +82,24 @@ func TestJournalJoinsTheParts(t *testing.T) {
 	assert.Equal(t, strings.Repeat("x", 4*dockerPartSize)+"y", texts[0]+texts[1])
 }
 
+func TestPartsJoinOnlyWithAnEqualID(t *testing.T) {
+	// Each message begins with its CONTAINER_PARTIAL_ID, or with a blank if it has none.
+	for name, c := range map[string]struct{ messages, want []string }{
+		"equal":       {[]string{"1x…", "1y…", "1z", " next"}, []string{"xyz", "next"}},
+		"none":        {[]string{"1FATAL x…", " INFO up"}, []string{"FATAL x", "INFO up"}},
+		"another":     {[]string{"1FATAL x…", "2INFO u…", "2p"}, []string{"FATAL x", "INFO up"}},
+		"only second": {[]string{" x…", "2y…", "2z"}, []string{"x", "yz"}},
+		"interleaved": {[]string{"1a…", "2c…", " e", "1b", "2d"}, []string{"ab", "cd", "e"}},
+	} {
+		var export string
+		for _, m := range c.messages {
+			id := "CONTAINER_PARTIAL_ID=" + strings.TrimSpace(m[:1]) + "\nMESSAGE\n"
+			export += strings.Replace(exportOfAll("a"+m[1:]), "MESSAGE\n", id, 1)
+		}
+		assert.Equal(t, c.want, textsOf(t, export, Options{}), name)
+	}
+}
+
 func TestTheLevelOfPartsIsThatOfTheWholeLine(t *testing.T) {
 	export := exportOfAll(`a{"msg":"an error was retried",…`, `a"level":"info"}`)
 	r, err := NewReader(strings.NewReader(export), Options{})

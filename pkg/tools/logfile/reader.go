@@ -50,6 +50,8 @@ type Entry struct {
 	hasOwnPriority bool
 	// partial is set if the journal's entry has only a part of a container's line, and not the last one.
 	partial bool
+	// partialID is the same for all parts of one line. It is empty if the runtime sets none.
+	partialID string
 }
 
 // EndsAfter reports whether the entry has a line that ends beyond an offset.
