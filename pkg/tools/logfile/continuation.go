@@ -50,10 +50,10 @@ func (r *Reader) continues(line []byte) bool {
 // quotedError matches the word for an error as a value, a tag, a cell or a call, where it states nothing.
 var quotedError = regexp.MustCompile("(?i)(?:['\"`<>/]|\\| +)(?:error|fatal|critical)(?:['\"`<>(]| +\\|)")
 
-// wouldHideError reports whether a line is an error by itself, but the pending entry would stay below a warning with
-// it. The tools that a script calls print such lines between the script's own.
+// wouldHideError reports whether a line is an error by itself, but the pending entry would be no error with it. The
+// tools that a script calls print such lines between the script's own, and so do the handlers of exceptions.
 func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
-	if len(line) == 0 || beginsWithBlank(line) || r.report.isFailure || r.isInObject() {
+	if len(line) == 0 || beginsWithBlank(line) || r.report.takesErrors || r.isInObject() {
 		return false
 	}
 	// A logger of Java or .NET writes an exception below its message, at any level.
@@ -63,15 +63,16 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 		return false
 	}
 	levelOf := logline.DefaultDetector.OfLine
-	if !levelOf(line).IsError() || logline.IsFrame(line) {
+	if !levelOf(line).IsError() || logline.IsFrame(line) || logline.IsCause(line) {
 		return false
 	}
 	if logline.FormatOf(line) == logline.Text && !levelOf(quotedError.ReplaceAll(line, []byte{' '})).IsError() {
 		return false
 	}
 	level := levelOf(bytes.Join([][]byte{r.pending.Text, line}, []byte{'\n'}))
-	r.report.isFailure = level == logline.Warn || level.IsError()
-	return !r.report.isFailure
+	r.report.takesErrors = level.IsError() || beginsWithEmptyHeader(r.pending.Text)
+	continuesWarning := level == logline.Warn && (announcesMore(r.pending.Text) || remark.Match(line))
+	return !r.report.takesErrors && !continuesWarning
 }
 
 // hasUnreadableDate reports whether a line has its time of day where the headers of the text have theirs, but no date

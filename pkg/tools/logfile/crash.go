@@ -28,8 +28,8 @@ type report struct {
 	awaitsException bool
 	// awaitsFrames is set within the message of an exception whose frames follow it, as in Java.
 	awaitsFrames bool
-	// isFailure is set once the entry is known to be a warning or an error, so that it is not scanned for each line.
-	isFailure bool
+	// takesErrors is set once it is known that errors may continue the entry, so that it is not scanned for each line.
+	takesErrors bool
 	// last is the kind of the last line.
 	last logline.ReportLine
 }
@@ -133,7 +133,7 @@ func (p *report) placeTrace(entry []byte, kind logline.ReportLine, headed bool) 
 		return undecided
 	case kind == logline.Traceback:
 		return newEntry
-	case kind == logline.ErrorClass && bytes.IndexByte(entry, '\n') < 0:
+	case kind == logline.ErrorClass && bytes.IndexByte(entry, '\n') < 0 && !beginsWithEmptyHeader(entry):
 		return newEntry // The next line shows whether a logger has written the trace (logged_trace.go).
 	}
 	return undecided

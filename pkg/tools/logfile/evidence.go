@@ -71,7 +71,7 @@ type evidence struct {
 	// head is the line with the entry's message, and last is the last examined line that is not blank.
 	head *sourceLine
 	last *sourceLine
-	// doubts is set while last is in doubt, and afterBlank if a blank line has followed it.
+	// doubts is set while last is in doubt, and afterBlank if a blank line has followed it at once.
 	doubts     bool
 	afterBlank bool
 
@@ -80,8 +80,6 @@ type evidence struct {
 	announced bool
 	// awaitsException is set if the report has said that an exception follows.
 	awaitsException bool
-	// awaitsTraceback is set if the lines in doubt mention an error, and may be the text of a warning's exception.
-	awaitsTraceback bool
 	// atTop is set if the last traceback begins at the top level of the program, as that of a crash does.
 	atTop bool
 	// loggerLines is the number of a logger's lines before the trace, if that could also be an entry of its own.
@@ -112,7 +110,7 @@ func (e *evidence) examine(lines []*sourceLine, maxText int) {
 		}
 		if len(line.text) == 0 {
 			e.examined++
-			e.afterBlank = true
+			e.afterBlank = e.afterBlank || line.gapAfter(e.last) <= atOnce // A later one begins the next write.
 			continue
 		}
 
@@ -120,7 +118,7 @@ func (e *evidence) examine(lines []*sourceLine, maxText int) {
 			e.record(line, inside)
 			continue
 		}
-		found := e.judgeWithWrite(line, lines[e.examined-1])
+		found := e.judgeWithWrite(line)
 		if found == outside || e.last == lines[0] && (e.last.isObject() || isRequest(e.last.text)) {
 			e.complete = true
 			return
@@ -148,7 +146,7 @@ func (e *evidence) record(line *sourceLine, found finding) {
 	e.last, e.doubts, e.afterBlank = line, found == inDoubt, false
 	e.complete = line.endsEntry || line.partial // The rest of a partial line must not follow a line feed.
 	if found == inside {
-		e.sure, e.awaitsTraceback = e.examined, false
+		e.sure = e.examined
 	}
 	if !opensBracket(line.text) {
 		return
@@ -319,9 +317,7 @@ func (e *evidence) judgeAfterMessage(line *sourceLine) finding {
 
 // judgeTrace judges the first line of a trace after a message. A frame must show that it is one.
 func (e *evidence) judgeTrace(line *sourceLine) finding {
-	isAwaited := e.awaitsTraceback && line.kind == logline.Traceback
-	followsMessage := !e.doubts || e.last.indent() > 0 || isAwaited
-	e.awaitsTraceback = false
+	followsMessage := !e.doubts || e.last.indent() > 0
 	isLogged := (e.head.isOfLogger() || e.head.prefix > 0) && e.head.indent() < 2 && e.head.level() != logline.Unknown
 	if !followsMessage || !isLogged {
 		return outside

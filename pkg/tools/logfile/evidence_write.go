@@ -24,11 +24,25 @@ var (
 	lastField = regexp.MustCompile(`^\S*(?:[\])]|[ :|-]+)$`)
 )
 
+// shortMessage matches a line that ends with a heading, a row of dashes, a call, or words such as "process [7]". A
+// logger's name differs from a heading in the blank that the logger writes after the colon.
+var shortMessage = regexp.MustCompile(`(?: \pL+:|--\s*|\pL\(\S*\)| \pL+ \[\d+\])$`)
+
 // hasNoMessage reports whether the line is only a header with a level, as "fail: Shop.Orders[0]" is.
 func (l *sourceLine) hasNoMessage() bool {
 	h := logline.Parse(l.text)
 	isOnlyLevel := len(h.Message) == len(l.text) && bytes.IndexByte(l.text, ' ') < 0
-	return h.Level != logline.NoLevel && (isOnlyLevel || lastField.Match(h.Message) || category.Match(h.Message))
+	endsWithLevel := isOnlyLevel || logline.LevelOfName(h.Message) == h.Level
+	return h.Level != logline.NoLevel && (endsWithLevel || lastField.Match(h.Message) || category.Match(h.Message))
+}
+
+// beginsWithEmptyHeader is hasNoMessage for the first line of an entry that is to keep errors below it. That may hide
+// an error, so the line's last word must not be a short message.
+func beginsWithEmptyHeader(entry []byte) bool {
+	first, _, _ := bytes.Cut(entry, []byte{'\n'})
+	first = withoutColors(first, new([]byte))
+	header := sourceLine{text: bytes.TrimRight(first, " \t")}
+	return header.hasNoMessage() && !shortMessage.Match(first)
 }
 
 // statedLevel returns the level in the first two words, as in "pg_dump: error: no server". A line that has such a word
@@ -39,12 +53,8 @@ func (l *sourceLine) statedLevel() logline.Level {
 	return logline.DefaultDetector.OfLine(l.text[:min(len(first)+1+len(second), len(l.text))])
 }
 
-// isAside reports whether the line is indented, or all in brackets, as the remarks below a message are.
-func (l *sourceLine) isAside() bool {
-	first, last := l.text[0], l.text[len(l.text)-1]
-	inParentheses, inBrackets := first == '(' && last == ')', first == '[' && last == ']'
-	return l.blanks > 0 || inParentheses || inBrackets
-}
+// remark matches a line that one pair of brackets encloses, such as "[SQL: …]" below an exception of SQLAlchemy.
+var remark = regexp.MustCompile(`^(?:\((?:[^()]|\([^()]*\))*\)|\[(?:[^\[\]]|\[[^\[\]]*\])*\])$`)
 
 // beginsEvent reports whether the line has a form that no message has in its middle.
 func (l *sourceLine) beginsEvent() bool {
@@ -54,10 +64,11 @@ func (l *sourceLine) beginsEvent() bool {
 	return beginsReport || hasLevelField || hasTimeField || l.isOfLogger() || isRequest(l.text)
 }
 
-// judgeWithWrite is judge, and also accepts the rest of a message that came in one write with the previous line. A
-// source without a clock has no pauses.
-func (e *evidence) judgeWithWrite(line, previous *sourceLine) finding {
-	gap := line.gapAfter(previous)
+// judgeWithWrite is judge, and also accepts the rest of a message that came in one write with the last line that
+// has text. Blank lines do not count, since many programs begin a write with one. A source without a clock has no
+// pauses.
+func (e *evidence) judgeWithWrite(line *sourceLine) finding {
+	gap := line.gapAfter(e.last)
 	isSameWrite := gap <= messageGap && !line.hasOwnPriority
 	if isSameWrite && e.isBelowHeader(line) {
 		return inside
@@ -69,10 +80,15 @@ func (e *evidence) judgeWithWrite(line, previous *sourceLine) finding {
 	return max(found, e.judgeInFailure(line, gap))
 }
 
-// isBelowHeader reports whether a line of the entry's write is indented below a header that has no message.
+// isBelowHeader reports whether a line of the entry's write is set off below a header that has no message: by its
+// indentation, or by a blank line.
 func (e *evidence) isBelowHeader(line *sourceLine) bool {
-	if e.doubts || e.section != noReport || line.indent() <= e.head.indent() || line.kind >= logline.Preamble {
+	if e.doubts || e.section != noReport || line.kind >= logline.Preamble {
 		return false
+	}
+	if line.indent() <= e.head.indent() {
+		isSetOff := e.afterBlank && e.last == e.head
+		return isSetOff && !line.beginsEvent() && beginsWithEmptyHeader(e.head.Text[e.head.prefix:])
 	}
 	if !e.head.hasNoMessage() {
 		return false
@@ -87,8 +103,7 @@ func (e *evidence) isBelowHeader(line *sourceLine) bool {
 // the message of Python's exception.
 func (e *evidence) judgeInFailure(line *sourceLine, gap time.Duration) finding {
 	inException := e.section == afterTraceback
-	followsRefusedLine := e.doubts && !e.awaitsTraceback
-	if followsRefusedLine || e.section == afterReport {
+	if e.doubts || e.section == afterReport {
 		return outside
 	}
 	if isFailure := inException || e.head.isWarningOrError(); !isFailure || line.beginsEvent() {
@@ -111,20 +126,13 @@ func (e *evidence) judgeInFailure(line *sourceLine, gap time.Duration) finding {
 		return outside
 	case stated.IsError(), quotesException(line.text) && !inException:
 		return findingIf(isOfLoggedError, inside)
-	case e.doubts:
-		return inDoubt
 	case !line.level().IsError():
 		return findingIf(isLogged || e.continuesPrint(line), inside)
-	case inException, isOfLoggedError:
-		return inside
-	case !isSure || !isLogged:
-		return outside
-	case isAnnounced, line.isAside():
+	case inException && !isLogged, isOfLoggedError:
 		return inside
 	}
-	// Below a warning, such a line is the text of an exception only if its traceback follows.
-	e.awaitsTraceback = e.section == noReport
-	return findingIf(e.awaitsTraceback, inDoubt)
+	// The entry is no error, so it takes the line only if the layout shows a part of its message.
+	return findingIf(isSure && isLogged && (isAnnounced || line.blanks > 0 || remark.Match(line.text)), inside)
 }
 
 // continuesPrint reports whether a line without a level continues a failure that no logger has written.

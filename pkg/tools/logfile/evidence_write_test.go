@@ -51,7 +51,7 @@ func TestAFailureKeepsTheLinesOfItsWrite(t *testing.T) {
 	for _, entry := range []string{
 		warningLine + ": " + sqlMessage,
 		warningLine + ": " + sqlMessage + sqlTrace,
-		warningLine + ": no stock\nsee the shop's error log\nor ask\n" + caughtTrace,
+		warningLine + ": no stock\n  see the shop's error log\nor ask\n" + caughtTrace,
 		errorLine + "\njava.io.IOException: closed",
 		errorLine + "\nError Code: 1062",
 		sqlTrace[1:],
@@ -130,7 +130,7 @@ func TestAnInfoLineOfAPlainFileHidesNoError(t *testing.T) {
 	}
 
 	for _, entry := range []string{
-		warningLine + "\npg_dump: error: connection refused",
+		warningLine + ":\npg_dump: error: connection refused",
 		errorLine + "\nmake: *** [Makefile:3: all] Error 1",
 		"2025-03-14 08:15:01 dumping the database\npg_dump: error: connection refused",
 		infoLine + "\n  error rate: 0\n\tWHERE state = 'error'",
