@@ -169,6 +169,11 @@ func (t *table) splitByWording(p *pattern) []*pattern {
 	}
 	// Where several wordings occur only once, they have names, and a new one is to be expected.
 	if !hasNew || known == 0 || singles > 1 {
+		for i, w := range p.wordings {
+			if retried[i] {
+				p.noteRetried(w.wording, w.lines)
+			}
+		}
 		return []*pattern{p}
 	}
 

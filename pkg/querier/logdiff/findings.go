@@ -45,13 +45,17 @@ func (t *table) rows() (out []*Row) {
 	}
 	t.listEvents(suspects)
 	foldRare(suspects)
-	return append(out, inTurns(suspects)...)
+	out = append(out, inTurns(suspects)...)
+	for _, s := range suspects {
+		out = append(out, t.retryRows(s.service)...)
+	}
+	return out
 }
 
 // examine returns a service with its rows. withOthers is set if its volume moved with that of the other services.
 func (t *table) examine(s *service, writers map[string]int) (_ *suspect, withOthers bool) {
 	out := &suspect{service: s, outage: t.outageOf(s)}
-	s.alarms = nil
+	s.alarms, s.retriedValues = nil, nil
 	if s.total.now > 0 {
 		out.rows = slices.Concat(t.patternRows(s, writers), t.valueRows(s), t.numberRows(s))
 	}

@@ -66,6 +66,8 @@ type pattern struct {
 	// unless there are more than maxWordings.
 	fits     [failureParts]meaning.Fit
 	wordings []*pattern
+	// retried are the parts of the pattern that are bursts of retries, each with one name.
+	retried []*pattern
 }
 
 // patternSet has the patterns of a service.
@@ -157,7 +159,7 @@ func (s *patternSet) resolve(t *table) {
 
 // absorb adds the lines of another pattern.
 func (p *pattern) absorb(other *pattern) {
-	p.lines = append(p.lines, other.lines...)
+	p.lines, p.retried = append(p.lines, other.lines...), append(p.retried, other.retried...)
 	for i, fit := range other.fits {
 		p.fits[i] |= fit
 	}

@@ -1,6 +1,7 @@
 package logdiff
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,9 @@ import (
 // A client that retries repeats one error, with its own name in it. Such a burst is one occurrence, and so it is no
 // evidence of a new error. A short outage looks much the same, so three things must hold: the error differs from a
 // known one only in a name, the burst has ended, and its size is plausible by the bursts of the known errors.
+//
+// Even then it may be another bug, as a KeyError with another key is. So the burst has a row after all others, which
+// reports more of a known error and counts against no service.
 const (
 	// burstPause is the longest pause within a burst. A burst of this length needs no longer precedent.
 	burstPause = int64(2 * time.Minute)
@@ -125,7 +129,7 @@ func differInOneName(a, b []string) bool {
 }
 
 // explainRetries keeps the bursts of retries from coming back as the new values of the field that has their error.
-func (t *table) explainRetries(f *field) {
+func (t *table) explainRetries(s *service, f *field) {
 	if !meaning.NamesError(f.name) {
 		return
 	}
@@ -134,8 +138,51 @@ func (t *table) explainRetries(f *field) {
 		variants[i] = variantOf(v.lines, meaning.WithoutVariables(v.value))
 	}
 	for i, isRetried := range t.retries(variants, differInOneName) {
-		if isRetried {
-			t.explain(&Row{found: variants[i].lines})
+		if r := (&Row{found: variants[i].lines}); isRetried {
+			if !t.lines[r.found[0]].explained {
+				s.retriedValues = append(s.retriedValues, f.values[i])
+			}
+			t.explain(r)
 		}
 	}
+}
+
+// noteRetried keeps some lines of the pattern under their present error, which uniting the pattern would lose.
+func (p *pattern) noteRetried(w wording, lines []int32) {
+	part := &pattern{patternKey: p.patternKey, lines: slices.Clone(lines), fits: p.fits}
+	part.wording = w
+	p.retried = append(p.retried, part)
+}
+
+// retryRows returns the rows of the bursts that have a new name, one row for each message or field. These rows are made
+// after the ranking, and have no score.
+func (t *table) retryRows(s *service) (out []*Row) {
+	var list []*Row
+	for _, p := range s.patterns {
+		for _, part := range p.retried {
+			c := t.tally(part.lines)
+			list = append(list, t.patternRow(s, part, &c))
+		}
+	}
+	for _, v := range s.retriedValues {
+		if !slices.ContainsFunc(list, func(r *Row) bool { return slices.Contains(r.found, v.lines[0]) }) {
+			c := t.tally(v.lines)
+			list = append(list, t.valueRow(s, v, &c))
+		}
+	}
+
+	list = slices.DeleteFunc(list, func(r *Row) bool { return r.OtherLines > 0 }) // These are the precedents.
+	slices.SortFunc(list, func(a, b *Row) int {
+		return cmp.Or(cmp.Compare(b.Lines, a.Lines), cmp.Compare(a.since, b.since), cmp.Compare(a.LogQL, b.LogQL))
+	})
+	for _, r := range list {
+		r.Change, r.routine = changeMore, true
+		isLead := func(lead *Row) bool { return lead.Name == r.Name && (r.Kind == kindValue || lead.Value == r.Value) }
+		if i := slices.IndexFunc(out, isLead); i >= 0 {
+			out[i].fold(r)
+		} else {
+			out = append(out, r)
+		}
+	}
+	return out
 }

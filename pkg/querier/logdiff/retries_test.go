@@ -3,6 +3,7 @@ package logdiff
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -80,6 +81,32 @@ func TestBurstOfRetriesIsNoNewError(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestBurstWithANewNameHasAQuietRow(t *testing.T) {
+	for _, format := range []string{"'%s'", "User %s not found", `relation "%s" does not exist`, "%s is locked"} {
+		known, fresh := fmt.Sprintf(format, "price"), fmt.Sprintf(format, "city")
+		errors := []repeated{{known, 50, 6, 3}, {fresh, 1500, 18, 3}, {"pool exhausted", 1900, 1, 0}}
+		for _, carrier := range retriedCarriers {
+			t.Run(format+"/"+carrier, func(t *testing.T) {
+				rows := rowsOfRepeated(t, carriers[carrier], errors)
+				isOfBurst := func(r *Row) bool { return strings.Contains(r.Title+r.Value, fresh) }
+				require.Equal(t, len(rows)-1, slices.IndexFunc(rows, isOfBurst))
+				last := rows[len(rows)-1]
+				require.Equal(t, changeMore, last.Change)
+				require.EqualValues(t, 18, last.Lines)
+				require.False(t, last.isTrouble())
+			})
+		}
+	}
+}
+
+func TestBurstsOfOneMessageShareARow(t *testing.T) {
+	for _, carrier := range retriedCarriers {
+		rows := rowsOfRepeated(t, carriers[carrier], clients("User %s not found", 12, 1, fourNames...))
+		require.Len(t, rows, 1, carrier)
+		require.Equal(t, 1, rows[0].AlsoCount, carrier)
 	}
 }
 

@@ -78,6 +78,8 @@ type service struct {
 	repertoire repertoire
 	// alarms are the rows of its additional warnings and errors, including those that other rows report.
 	alarms []*Row
+	// retriedValues are the values of its error fields that are bursts of retries, and that no other row reports.
+	retriedValues []*feature
 }
 
 // fieldKey identifies a field of a service.

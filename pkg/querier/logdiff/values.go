@@ -25,7 +25,7 @@ func (t *table) valueRows(s *service) []*Row {
 			continue
 		}
 		if list := t.changedValues(s, f); len(list) > 0 {
-			t.explainRetries(f)
+			t.explainRetries(s, f)
 			fields = append(fields, list)
 		}
 	}

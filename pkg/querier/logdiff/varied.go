@@ -74,7 +74,11 @@ func (t *table) withNames(key patternKey, group []*pattern) []*pattern {
 	}
 	var named []*pattern
 	for i, isRetried := range t.retries(variants, differInOneName) {
-		if p := group[i]; isRetried || len(p.lines) < frequent || p.patternKey == key {
+		p := group[i]
+		if isRetried {
+			p.noteRetried(p.wording, p.lines)
+		}
+		if isRetried || len(p.lines) < frequent || p.patternKey == key {
 			named = append(named, p)
 		}
 	}
