@@ -151,7 +151,7 @@ func (e *evidence) record(line *sourceLine, found finding) {
 	if !opensBracket(line.text) {
 		return
 	}
-	quotesSource := e.section == inTraceback || e.section == inGroup || e.section == inPreamble
+	quotesSource := e.section == inTraceback || e.section == inGroup
 	isField := e.section == noReport && isIndented(line.text)
 	if !quotesSource && (found == inside || e.brackets > 0 || isField) {
 		e.brackets++
