@@ -7,7 +7,8 @@
 // In a text whose entries begin with a header (a timestamp or a level), a line without a header belongs to the entry
 // before it. A runtime's report of a crash is an entry in any text (crash.go). The lines of containers and of the
 // journal have times of their own. They are joined only on evidence (evidence.go), for each source (joiner.go).
-// Options.FirstLine replaces all these rules (first_line.go).
+// Options.FirstLine replaces all these rules (first_line.go). The rules are frozen: an unusual format is a job for
+// Options.FirstLine, and not for another rule.
 //
 // An entry without a timestamp has the time of the entry before it. What a timestamp lacks (the zone, the year, the
 // day) is inferred from the other lines, from the machine, and from the name and the last change of the file. Guesses
