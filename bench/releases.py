@@ -2,16 +2,19 @@
 """Compares the costs of a binary of logstore with those of a release.
 
 Both get the same generated lines, as one process and as three members with two replicas, on v11 and v13. Random
-queries and the routes of Grafana and the web page are asked three times: before a flush, of new processes after it,
-and of a bucket without skip indexes, as Loki leaves it. Results are not cached. Then both compact the same uploads.
+queries and the routes of Grafana and the web page are asked four times: before a flush, of new processes after it, of
+new processes that cache no chunks, and of a bucket without skip indexes, as Loki leaves it. Results are not cached.
+Then both compact the same uploads.
 
-The output has the sums, and each request that costs 1.5 times as much or fails only with the binary. The exit status
-is 1 if anything does. Answers that differ are listed, too, but may be corrections or ties. Needs Linux and Go.
+The output has the sums, and each request that costs 1.5 times as much or fails only with the binary, if it does so
+again in each repetition on new stores. The exit status is 1 if anything does. Answers that differ are listed, too, but
+may be corrections or ties. Needs Linux and Go.
 """
 import argparse
 import collections
 import itertools
 import json
+import random
 import re
 import sys
 import typing
@@ -19,13 +22,15 @@ import typing
 from pods import Pod, encode
 from processes import Run, in_parallel, new_run
 from release_workload import SPAN, START, Call, pod_streams, pushes, random_workload, route_calls
-from stores import Logstore, program
+from stores import Config, Logstore, merged, program
 from weeks import compact
 
 FACTOR = 1.5
 # A smaller increase than this is not listed. Work in the background causes as much.
 NOISE = {"requests": 5, "KB fetched": 100, "KB processed": 100, "CPU ms": 5, "calls of members": 100, "KB written": 100}
 CPU_REPEATS = 5
+STORE_REPEATS = 3
+TOKENS = 128
 PUSHES = 100
 FILL_ATTEMPTS = 5
 
@@ -34,13 +39,38 @@ SETTINGS = {
     "query_range": {f"cache_{name}": False for name in UNCACHED},
     "limits_config": {"allow_structured_metadata": True},
 }
-# With a cache of chunks, the first request that reads them all would hide the fetches of the later ones.
-WITHOUT_SKIP_INDEXES = {
-    "logstore": {"skip_index": {"build_per_pass": 0}},
+# With these caches, the first request that reads all chunks would hide the fetches of the later ones, and a request
+# that reads a chunk twice would fetch it once.
+COLD = {
     "chunk_store_config": {"chunk_cache_config": {"embedded_cache": {"enabled": False}}},
+    "logstore": {"columns": {"disk_size": 0, "cache_size": 0}},
+}
+WITHOUT_SKIP_INDEXES = {
+    "chunk_store_config": COLD["chunk_store_config"],
+    "logstore": {"skip_index": {"build_per_pass": 0}},
 }
 
+UNFLUSHED = "before the flush"
+# Each of these states has new processes with empty disks, and these settings.
+FLUSHED = {"after the flush": {}, "with cold caches": COLD, "without skip indexes": WITHOUT_SKIP_INDEXES}
+COMPACTION = "compaction"
+FAILS = "FAILS"
+
 Costs = dict[str, float]
+
+
+class Row(typing.NamedTuple):
+    """Identifies a finding in all repetitions."""
+    state: str
+    # The position of the request. A sum has the position behind the last request.
+    turn: int
+    subject: str
+    # The name of a cost, or FAILS.
+    measure: str
+
+
+# Findings has the figures or the error of each row.
+Findings = dict[Row, str]
 
 
 class Outcome(typing.NamedTuple):
@@ -106,45 +136,72 @@ def fill(store: Logstore, bodies: list[bytes]) -> None:
     sys.exit(f"the {store.name} has hedged writes in each attempt: use a machine that is less busy")
 
 
-class Comparison:
-    """The store of the binary and the store of the release, in one setting."""
+class FixedRing(Logstore):
+    """A store whose members hold and upload the same streams in every run.
 
-    def __init__(self, run: Run, args: argparse.Namespace, schema: str, members: int) -> None:
+    Each member bundles the skip indexes of the chunks that it uploads. With random tokens, or with replicas that race
+    to upload a chunk, equal binaries would have different bundles, and fetch different amounts for one request.
+    """
+
+    def configuration(self, number: int) -> Config:
+        tokens = self.members[number].directory / "tokens"
+        tokens.write_text(json.dumps({"tokens": sorted(random.Random(number).sample(range(1 << 32), TOKENS))}))
+        lifecycler = {"num_tokens": TOKENS, "tokens_file_path": str(tokens)}
+        return merged(super().configuration(number), {"ingester": {"lifecycler": lifecycler}})
+
+    def flush(self) -> None:
+        for member in self.members:
+            member.call("/flush", b"", wait="true")
+
+
+class Comparison:
+    """The store of the binary and the store of the release, in one setting.
+
+    A repetition has the earlier findings as its suspects. It measures only their states, and prints nothing.
+    """
+
+    def __init__(self, run: Run, args: argparse.Namespace, schema: str, members: int, suspects: Findings) -> None:
         self.run = run
         self.name = f"{schema}, {'one process' if members == 1 else f'{members} members'}"
-        self.findings = 0
+        self.suspects = suspects
+        self.findings: Findings = {}
         options = argparse.Namespace(schema=schema, memory=0)
-        self.stores = [Logstore(run, options, name, [binary] * members, min(members, 2), settings=SETTINGS)
+        self.stores = [FixedRing(run, options, name, [binary] * members, min(members, 2), settings=SETTINGS)
                        for name, binary in (("binary", args.binary), ("release", args.release))]
 
     def each(self, action: typing.Callable[[Logstore], object]) -> None:
         in_parallel(action, self.stores)
 
-    def report(self, finding: str) -> None:
-        self.findings += 1
-        print(f"  {finding}", flush=True)
+    def say(self, line: str) -> None:
+        if not self.suspects:
+            print(line, flush=True)
 
-    def report_sums(self, what: str, new: Costs, old: Costs) -> None:
-        print(f"  {what}: {describe(new, old, new)}", flush=True)
-        if names := increased(new, old):
-            self.report(f"COSTLIER: {describe(new, old, names)}: {what}")
+    def measures(self, *states: str) -> bool:
+        return not self.suspects or any(row.state in states for row in self.suspects)
+
+    def compare(self, state: str, turn: int, subject: str, new: Costs, old: Costs) -> None:
+        for name in increased(new, old):
+            self.findings[Row(state, turn, subject, name)] = describe(new, old, [name])
 
     def ask_both(self, call: Call, turn: int) -> list[Outcome]:
         order = 1 if turn % 2 else -1  # Neither store is always the first.
         return [ask(store, call, turn) for store in self.stores[::order]][::order]
 
-    def judge(self, call: Call, turn: int, new: Outcome, old: Outcome) -> None:
-        # One garbage collection doubles the time of a small query. So the best of several times counts.
-        for _ in range(CPU_REPEATS if "CPU ms" in increased(new.costs, old.costs) else 0):
+    def judge(self, state: str, call: Call, turn: int, new: Outcome, old: Outcome) -> None:
+        # One garbage collection doubles the time of a small query. So the best of several times counts, unless
+        # another cost lists the request anyway.
+        for _ in range(CPU_REPEATS if increased(new.costs, old.costs) == ["CPU ms"] else 0):
             for best, again in zip((new, old), self.ask_both(call, turn)):
                 best.costs["CPU ms"] = min(best.costs["CPU ms"], again.costs["CPU ms"])
-        if names := increased(new.costs, old.costs):
-            self.report(f"COSTLIER: {describe(new.costs, old.costs, names)}: {call}")
+        self.compare(state, turn, str(call), new.costs, old.costs)
         if new.answer != old.answer:
-            print(f"  another answer: {call}")
+            self.say(f"  another answer: {call}")
 
     def ask_all(self, state: str, calls: list[Call]) -> None:
-        print(f"{self.name}, {state}")
+        self.say(f"{self.name}, {state}")
+        if self.suspects:
+            # The requests before a suspect are asked, too, because its cost depends on what they leave in the caches.
+            calls = calls[:max((row.turn + 1 for row in self.suspects if row.state == state), default=0)]
         served = "logstore_rpc_server_duration_seconds_count"
         sums = [collections.defaultdict(float, {"calls of members": -counter(store, served)}) for store in self.stores]
         answered = 0
@@ -153,33 +210,36 @@ class Comparison:
             if old.error:
                 continue  # The release lacks the route, or a random query is invalid for these lines.
             if new.error:
-                self.report(f"FAILS: {new.error}: {call}")
+                self.findings[Row(state, turn, str(call), FAILS)] = new.error
                 continue
             answered += 1
             for total, outcome in zip(sums, (new, old)):
                 for name, cost in outcome.costs.items():
                     total[name] += cost
-            self.judge(call, turn, new, old)
+            self.judge(state, call, turn, new, old)
         for total, store in zip(sums, self.stores):
             total["calls of members"] += counter(store, served)
-        self.report_sums(f"the {answered} of {len(calls)} that both answer", *sums)
+        self.say(f"  the {answered} of {len(calls)} that both answer: {describe(*sums, sums[0])}")
+        self.compare(state, len(calls), "the sum", *sums)
 
     def queries(self, bodies: list[bytes], calls: list[Call]) -> None:
         for store in self.stores:
             fill(store, bodies)
-        self.ask_all("before the flush", calls)
-        for action in Logstore.flush, Logstore.stop, Logstore.start:
-            self.each(action)
-        self.ask_all("after the flush", calls)
+        self.ask_all(UNFLUSHED, calls)
+        self.each(FixedRing.flush)
         self.each(Logstore.stop)
-        self.each(lambda store: store.bucket.remove("logstore/"))
-        self.each(lambda store: store.start(WITHOUT_SKIP_INDEXES))
-        self.ask_all("without skip indexes", calls)
-        self.each(Logstore.stop)
+        for state, settings in FLUSHED.items():
+            if not self.measures(state):
+                continue
+            if settings is WITHOUT_SKIP_INDEXES:
+                self.each(lambda store: store.bucket.remove("logstore/"))
+            self.each(lambda store: store.start(settings))
+            self.ask_all(state, calls)
+            self.each(Logstore.stop)
 
     def compaction(self, uploads: int) -> None:
         """Gives empty buckets uploads with one busy stream and 20 short ones. The compactor runs after each."""
-        print(f"{self.name}, compaction")
+        self.say(f"{self.name}, {COMPACTION}")
         busy, period = Pod("system", "busy", 0), SPAN // uploads
         bodies = []
         for start in range(START, START + period * uploads, period):
@@ -202,7 +262,38 @@ class Comparison:
         self.each(upload_and_compact)
         for kind, what in ("chunk", "chunks"), ("index", "index files"), ("skip", "skip indexes and copies"):
             puts = ([r.size for r in s.bucket_requests if (r.verb, r.kind) == ("PUT", kind)] for s in self.stores)
-            self.report_sums(what, *({"requests": len(sizes), "KB written": sum(sizes) / 1e3} for sizes in puts))
+            new, old = ({"requests": len(sizes), "KB written": sum(sizes) / 1e3} for sizes in puts)
+            self.say(f"  {what}: {describe(new, old, new)}")
+            self.compare(COMPACTION, 0, what, new, old)
+
+
+def confirmed(args: argparse.Namespace, schema: str, members: int, bodies: list[bytes], calls: list[Call]) -> Findings:
+    """Returns what a comparison finds, and each repetition with new processes and buckets finds again."""
+    found: Findings = {}
+    for repetition in range(1 + STORE_REPEATS):
+        with new_run(args.keep) as run:
+            comparison = Comparison(run, args, schema, members, found)
+            if calls and comparison.measures(UNFLUSHED, *FLUSHED):
+                comparison.queries(bodies, calls)
+            if args.uploads and comparison.measures(COMPACTION):
+                comparison.compaction(args.uploads)
+        again = {row: text for row, text in comparison.findings.items() if not repetition or row in found}
+        if repetition:
+            print(f"{comparison.name}, repeated on new stores: {len(again)} of {len(found)} figures remain", flush=True)
+        found = again
+        if not found:
+            break
+    return found
+
+
+def report(findings: Findings) -> int:
+    """Prints a line for each request or sum, and returns the number of lines."""
+    lines = collections.defaultdict(list)
+    for row, text in findings.items():
+        lines[FAILS if row.measure == FAILS else "COSTLIER", row.state, row.turn, row.subject].append(text)
+    for (verdict, state, _, subject), texts in lines.items():
+        print(f"  {verdict}, {state}: {', '.join(texts)}: {subject}", flush=True)
+    return len(lines)
 
 
 def main() -> None:
@@ -224,13 +315,7 @@ def main() -> None:
     calls = [call for call in route_calls() + calls if re.search(args.only, str(call))]
     findings = 0
     for schema, members in itertools.product(args.schema, args.members):
-        with new_run(args.keep) as run:
-            comparison = Comparison(run, args, schema, members)
-            if calls:
-                comparison.queries(bodies, calls)
-            if args.uploads:
-                comparison.compaction(args.uploads)
-            findings += comparison.findings
+        findings += report(confirmed(args, schema, members, bodies, calls))
     print(f"\n{findings} findings")
     sys.exit(findings > 0)
 
