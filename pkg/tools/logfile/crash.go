@@ -133,7 +133,7 @@ func (p *report) placeTrace(entry []byte, kind logline.ReportLine, headed bool) 
 		return undecided
 	case kind == logline.Traceback:
 		return newEntry
-	case kind == logline.ErrorClass && bytes.IndexByte(entry, '\n') < 0 && !beginsWithEmptyHeader(entry):
+	case kind == logline.ErrorClass && bytes.IndexByte(entry, '\n') < 0:
 		return newEntry // The next line shows whether a logger has written the trace (logged_trace.go).
 	}
 	return undecided
