@@ -73,7 +73,7 @@ func (l *Ledger) needs(v *view, key string) bool {
 		return false
 	}
 	if d, departed := l.departed[name]; departed && !r.Left {
-		return d.dead || l.awaitedLocked(d) || slices.ContainsFunc(r.Continues, v.has)
+		return d.dead || l.awaitedLocked(d) || slices.ContainsFunc(r.Continues, v.has) || l.mayShowGapLocked(v, r)
 	}
 	return time.Since(v.written(r)) < l.cfg.Horizon
 }

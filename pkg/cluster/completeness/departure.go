@@ -96,7 +96,6 @@ func (l *Ledger) departureNameLocked(v *view, r *record) (name string, outside b
 
 // observeLocked derives departures from the records of members that are not in the ring.
 func (l *Ledger) observeLocked(v *view) {
-	var outlived []string
 	for a, r := range v.records {
 		name, outside := l.departureNameLocked(v, r)
 		if a == l.author || !outside {
@@ -133,16 +132,11 @@ func (l *Ledger) observeLocked(v *view) {
 		}
 		d.recorded = r.Incarnation >= d.incarnation
 		if d.dead && d.recorded && l.outlivedByAllLocked(v, r) {
-			outlived = append(outlived, name)
+			d.dead = false
 		}
 		l.setDepartureLocked(name, d)
 	}
-	gaps := l.gapsLocked()
 	for name, d := range l.departed {
-		if _, isGap := gaps[d.id]; slices.Contains(outlived, name) && !isGap {
-			d.dead = false
-			l.setDepartureLocked(name, d)
-		}
 		// A member removes a record only when it has found the departure settled.
 		stands := func(r *record) bool { return name == r.ID || name == r.formerName() }
 		if d.recorded && v.whole() && !slices.ContainsFunc(v.byID[d.id], stands) {

@@ -146,6 +146,8 @@ type Ledger struct {
 	// published is the version that the register has, and publishedAt the time when it was written.
 	published   uint64
 	publishedAt time.Time
+	// firstPublishedAt is when this process wrote its first record.
+	firstPublishedAt time.Time
 	// visibleAt is when all views from before this member entered the register have expired.
 	visibleAt time.Time
 	// changed is set if the file is out of date.

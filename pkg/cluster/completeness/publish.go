@@ -122,6 +122,9 @@ func (l *Ledger) publish(ctx context.Context) error {
 		l.entering, l.visibleAt = false, time.Now().Add(viewLifetime)
 	}
 	p.listed, l.published, l.publishedAt = true, p.version, p.written
+	if l.firstPublishedAt.IsZero() {
+		l.firstPublishedAt = p.written
+	}
 	for _, e := range exposures {
 		e.recorded = true
 	}

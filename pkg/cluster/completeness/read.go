@@ -2,7 +2,6 @@ package completeness
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -76,7 +75,11 @@ func (l *Ledger) BesideLoki() bool { return l.deps.Lokis != nil && len(l.deps.Lo
 
 // outsideLocked returns the departures and gaps that a read goes without. A member may be there twice.
 func (l *Ledger) outsideLocked() (outside []absentee) {
-	outside = slices.Collect(maps.Values(l.gapsLocked()))
+	for _, a := range l.gapsLocked() {
+		if a.gap {
+			outside = append(outside, a)
+		}
+	}
 	for name, d := range l.departed {
 		if d.dead || d.mayRun() {
 			outside = append(outside, absentee{

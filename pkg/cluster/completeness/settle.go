@@ -23,11 +23,7 @@ func (l *Ledger) settle(ctx context.Context, idle time.Duration) {
 
 	marks := watermark.Marks{Members: l.deps.Watermarks(ctx).Members} // No warning depends on the clock of a peer.
 	l.mu.Lock()
-	gaps, mayHideGap := l.gapsLocked(), len(l.mayHideGapLocked()) > 0
 	for name, d := range l.departed {
-		if _, isGap := gaps[d.id]; isGap || mayHideGap {
-			continue
-		}
 		if d.dead && l.allStoredLocked(marks, d.at, nil) && !l.sharedOutsideLocked(name, d) {
 			d.dead = false
 			l.setDepartureLocked(name, d)

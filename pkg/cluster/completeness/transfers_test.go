@@ -47,8 +47,12 @@ func TestOnlyHolderOfAHandOverIsNeededUntilItHasFlushed(t *testing.T) {
 		inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
 			s := c.startSurvivor()
 			s.failing.Store(!flushes)
-			c.handOver("b", "a")
+			// The peer is told before the ring shows that the member has left.
+			c.running["b"].Transferred(&ring.Member{ID: "a"})
+			c.running["b"].Leave(t.Context())
 			s.ledger.PeerHandedOver()
+			pass(time.Second)
+			c.leave("b")
 			pass(10 * time.Second)
 			if flushes {
 				// Chunks that were opened after the cutoff keep the watermark just behind it.

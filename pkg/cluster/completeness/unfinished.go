@@ -15,7 +15,7 @@ import (
 // seen or read, because any of them may lose its disk next.
 //
 // A flush of the ring's members repairs only the lines that these members hold. If the disk of an unfinished stop is
-// gone, and so are the disks that may have had its other replicas, the departures stay dead and answers have a warning.
+// gone, and so are the disks that may have had its other replicas, their records stay and answers have a warning.
 // That ends when an operator gives the member up, or after the horizon.
 //
 // Disks that are lost in crashes alone cause no such warning. A new cluster on a copy of the bucket looks the same.
@@ -74,7 +74,8 @@ func (l *Ledger) goneLocked() map[string]*record {
 	v, gone := l.observed, map[string]*record{}
 	for _, r := range v.records {
 		name, outside := l.departureNameLocked(v, r)
-		if d := l.departed[name]; outside && d.dead && !d.mayRun() && r.after(gone[r.ID]) {
+		d, departed := l.departed[name]
+		if outside && departed && !r.Left && !d.mayRun() && r.after(gone[r.ID]) {
 			gone[r.ID] = r
 		}
 	}
@@ -118,6 +119,13 @@ func (l *Ledger) gapsLocked() map[string]absentee {
 		gaps[a.id] = a
 	}
 	return gaps
+}
+
+// mayShowGapLocked reports whether the record of a departure has to stay, although all members have flushed since. A new
+// process has not seen earlier stops. After an outage of the bucket, their witnesses may need a tick to record them.
+func (l *Ledger) mayShowGapLocked(v *view, r *record) bool {
+	_, isGap := l.gapsLocked()[r.ID]
+	return isGap || l.firstPublishedAt.IsZero() || v.began.Sub(l.firstPublishedAt) < 2*tickPeriod
 }
 
 // mayHideGapLocked returns the IDs of the members that run a process without a record in the view, while there is an
