@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql/columns"
@@ -12,6 +13,7 @@ import (
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/logqltest/refeval"
+	"logstore/pkg/model"
 )
 
 // TestTiesAgainstPlain has entries with equal timestamps, within streams and between them. Each query reads lines
@@ -59,4 +61,29 @@ func TestTiesAgainstPlain(t *testing.T) {
 		}
 	}
 	require.True(t, byColumns > 0 || rounds < 20, "no block was answered by columns")
+}
+
+// TestTiesKeepTheirOrderAmongColumns has one second in which columns leave the middle one of three lines undecided.
+func TestTiesKeepTheirOrderAmongColumns(t *testing.T) {
+	const begin = int64(1_700_000_000e9)
+	src := enginetest.New(enginetest.Options{BlockEntries: 500, Described: sharply})
+	stream := labels.FromStrings("app", "a")
+	for i := range 200 {
+		src.Add(stream, model.Entry{Timestamp: begin + int64(i)*1e9, Line: `{"n":0}`})
+	}
+	for _, line := range []string{`{"n":1}`, `{"n":2,"cut":`, `{"n":3}`} {
+		src.Add(stream, model.Entry{Timestamp: begin + 200e9, Line: line})
+	}
+	query := "last_over_time({app=`a`} | json | drop __error__, __error_details__ | unwrap n [10m]) by (app)"
+	p := rangeParams(t, query, begin+300e9, 0)
+	cached := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 8 << 20, QueueBytes: 64 << 20}, nil)}
+	byColumns := int64(0)
+	for range 3 {
+		res, err := cached.Run(t.Context(), src, p.Request(), engine.Limits{})
+		require.NoError(t, err)
+		require.Equal(t, 3.0, res.Value.(engine.Matrix)[0].Points[0].V)
+		cached.Columns.Wait()
+		byColumns += res.Stats.BlocksColumnar
+	}
+	require.Positive(t, byColumns)
 }
