@@ -63,16 +63,23 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 		return false
 	}
 	levelOf := logline.DefaultDetector.OfLine
-	if !levelOf(line).IsError() || logline.IsFrame(line) || logline.IsCause(line) {
+	if !levelOf(line).IsError() || logline.IsFrame(line) || r.report.begun && logline.IsCause(line) {
 		return false
 	}
 	if logline.FormatOf(line) == logline.Text && !levelOf(quotedError.ReplaceAll(line, []byte{' '})).IsError() {
 		return false
 	}
 	level := levelOf(bytes.Join([][]byte{r.pending.Text, line}, []byte{'\n'}))
-	r.report.takesErrors = level.IsError() || beginsWithEmptyHeader(r.pending.Text)
-	continuesWarning := level == logline.Warn && (announcesMore(r.pending.Text) || remark.Match(line))
-	return !r.report.takesErrors && !continuesWarning
+	r.report.takesErrors = level.IsError()
+	switch {
+	case r.report.takesErrors, isMessageOf(r.pending.Text, line, r.blank > 0):
+		return false
+	case level != logline.Warn:
+		return true
+	case announcesMore(r.pending.Text), remark.Match(line), logline.IsCause(line):
+		return false
+	}
+	return true
 }
 
 // hasUnreadableDate reports whether a line has its time of day where the headers of the text have theirs, but no date

@@ -3,6 +3,7 @@ package logfile
 import (
 	"bytes"
 	"regexp"
+	"strings"
 	"time"
 
 	"logstore/pkg/format/logline"
@@ -28,6 +29,17 @@ var (
 // logger's name differs from a heading in the blank that the logger writes after the colon.
 var shortMessage = regexp.MustCompile(`(?: \pL+:|--\s*|\pL\(\S*\)| \pL+ \[\d+\])$`)
 
+// loggerEnd matches the end of a header that names its logger.
+var loggerEnd = regexp.MustCompile(`(?:` + strings.Join([]string{
+	`\w[.:]+\w\S* *[:|-]`,  // "c.a.Shop :", "shop:report:7 -"
+	`[\]|-] +\S+ +[:|-]`,   // "[main] Shop -", "shop - INFO -"
+	` -- \S*:`,             // Ruby
+	`\.\w+\](?: \(\S+\))?`, // "[c.a.Shop] (main)"
+}, "|") + `)$`)
+
+// toolPrefix matches how a tool begins a complaint: with its name or its level, and a colon.
+var toolPrefix = regexp.MustCompile(`^(?:[a-z./]\S*|(?:[a-z]\S*|Fatal) error|Fatal|FATAL|ERROR): `)
+
 // hasNoMessage reports whether the line is only a header with a level, as "fail: Shop.Orders[0]" is.
 func (l *sourceLine) hasNoMessage() bool {
 	h := logline.Parse(l.text)
@@ -36,13 +48,20 @@ func (l *sourceLine) hasNoMessage() bool {
 	return h.Level != logline.NoLevel && (endsWithLevel || lastField.Match(h.Message) || category.Match(h.Message))
 }
 
-// beginsWithEmptyHeader is hasNoMessage for the first line of an entry that is to keep errors below it. That may hide
-// an error, so the line's last word must not be a short message.
-func beginsWithEmptyHeader(entry []byte) bool {
-	first, _, _ := bytes.Cut(entry, []byte{'\n'})
-	first = withoutColors(first, new([]byte))
-	header := sourceLine{text: bytes.TrimRight(first, " \t")}
-	return header.hasNoMessage() && !shortMessage.Match(first)
+// isMessageOf reports whether an unindented line is the message that the header above it lacks. To join the line may
+// hide an error, and a script's "[2/3]" looks like an empty header. So a blank line must set the line off, or the
+// header must end as only a logger's does.
+func isMessageOf(header, line []byte, afterBlank bool) bool {
+	if bytes.IndexByte(header, '\n') >= 0 {
+		return false
+	}
+	header = withoutColors(header, new([]byte))
+	head := sourceLine{text: bytes.TrimRight(header, " \t")}
+	isEmpty := head.hasNoMessage() && (afterBlank && !shortMessage.Match(header) || loggerEnd.Match(head.text))
+	if !isEmpty || isClass(logline.ReportLineOf(line)) {
+		return false
+	}
+	return !toolPrefix.Match(line) || !logline.DefaultDetector.OfLine(line).IsError()
 }
 
 // statedLevel returns the level in the first two words, as in "pg_dump: error: no server". A line that has such a word
@@ -88,7 +107,7 @@ func (e *evidence) isBelowHeader(line *sourceLine) bool {
 	}
 	if line.indent() <= e.head.indent() {
 		isSetOff := e.afterBlank && e.last == e.head
-		return isSetOff && !line.beginsEvent() && beginsWithEmptyHeader(e.head.Text[e.head.prefix:])
+		return isSetOff && !line.beginsEvent() && isMessageOf(e.head.Text[e.head.prefix:], line.text, true)
 	}
 	if !e.head.hasNoMessage() {
 		return false

@@ -1,7 +1,6 @@
 package logfile
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -60,36 +59,69 @@ func TestABlankLineDoesNotUndoAPause(t *testing.T) {
 	}
 }
 
+// toolErrors state their level as tools do.
+var toolErrors = []string{
+	"fatal: not a git repository", "psql: error: no server", "gcc: fatal error: no input files", "Error: no database",
+	"rsync error: error in protocol (code 12)", "make: *** [Makefile:3: all] Error 1",
+}
+
 func TestAHeaderWithoutAMessageKeepsTheTextBelowIt(t *testing.T) {
 	const text = "Error starting ApplicationContext."
-	for _, header := range []string{
+	named := []string{
 		"2025-03-14T08:15:01.000Z  INFO 7 --- [main] .s.b.a.l.ConditionEvaluationReportLogger : ",
 		"2025-03-14 08:15:01 INFO [main] c.a.Shop - ",
 		"2025-03-14 08:15:01 INFO [main] c.a.Shop -",
-		"2025-03-14 08:15:01 DEBUG shop: ",
-		"2025-03-14 08:15:01 [INFO] ",
-		"2025-03-14 08:15:01 INFO ",
-		"2025-03-14 08:15:01 INFO",
-		"2025-03-14 08:15:01 INFO: ",
+		"2025-03-14 08:15:01 INFO [main] Shop - ",
 		"2025-03-14 08:15:01 INFO c.a.Shop:",
 		"2025-03-14 08:15:01 INFO  [main] Shop:42 - ",
 		"2025-03-14 08:15:01,100 INFO  [c.a.Shop] (main) ",
 		"2025-03-14 08:15:01 \x1b[32m INFO\x1b[0m 7 --- [main] \x1b[36mc.a.Shop   \x1b[0m \x1b[2m:\x1b[0m ",
 		"2025-03-14T08:15:01.000Z  INFO 7 --- [shop] [           main] [      ] c.a.Shop       : ",
 		"I, [2025-03-14T08:15:01.000001 #7]  INFO -- : ",
-		"[2025-03-14 08:15:01 INF] ",
 		"2025-03-14 08:15:01,100 - shop - INFO - ",
 		"2025-03-14 08:15:01.100 | INFO     | shop:report:7 - ",
-		"2025-03-14 08:15:01 info: Shop.Orders[0]",
 		"2025-03-14 08:15:01 WARN [main] c.a.Shop - ",
-	} {
-		for _, below := range []string{text, "\n\n" + text, "The import has ended\n" + text, "Error: none"} {
-			checkIn(t, "plain", infoLine, header+"\n"+below, errorLine)
-		}
+	}
+	for _, header := range named {
+		checkIn(t, "plain", infoLine, header+"\n"+text, header+"\nError: none", errorLine)
+	}
+	for _, header := range append(named,
+		"2025-03-14 08:15:01 DEBUG shop: ",
+		"2025-03-14 08:15:01 [INFO] ",
+		"2025-03-14 08:15:01 INFO ",
+		"2025-03-14 08:15:01 INFO",
+		"2025-03-14 08:15:01 INFO: ",
+		"[2025-03-14 08:15:01 INF] ",
+		"2025-03-14 08:15:01 info: Shop.Orders[0]",
+	) {
+		checkIn(t, "plain", infoLine, header+"\n\n\n"+text, errorLine)
 		checkEverywhere(t, infoLine, header+"\n\n"+text, errorLine)
 		checkEverywhere(t, infoLine, header, crashReports["Go"], restart, infoLine)
+		checkIn(t, "plain", infoLine, header+"\nThe import has ended", text, errorLine)
+		checkIn(t, "plain", infoLine, header+"\n\n"+text, toolErrors[0], errorLine)
 	}
-	for _, message := range []string{"Steps:", "------", "backup(orders)", "Started process [7]", "started "} {
-		checkIn(t, "plain", infoLine, strings.Replace(infoLine, "up", message, 1), text, infoLine)
+}
+
+func TestAnEmptyHeaderHidesNoErrorOfATool(t *testing.T) {
+	const at = "2025-03-14 08:15:01 INFO "
+	for _, failure := range toolErrors {
+		checkIn(t, "plain", infoLine, at+"[main] c.a.Shop - ", failure, infoLine)
+		checkIn(t, "plain", "info: Shop[0]\n      Started.", failure, "info: Shop[0]\n      Done.")
+		for _, kind := range []string{"plain", "kubelet"} {
+			file, _ := fileOf(wrappers[kind], stderr, []string{infoLine, at, "", failure, infoLine})
+			assert.Contains(t, textsOf(t, file, Options{}), failure, kind)
+		}
 	}
+	for _, message := range []string{
+		"", "[db]", "[2/3]", "(1/3)", "-", "Deploying -", "Output: ", "processing ids: [3]", "Started worker pid=[123]",
+		"Steps:", "------", "backup(orders)", "Started process [7]", "started ", "[db] Output: ",
+	} {
+		for _, failure := range []string{toolErrors[0], "Error response from daemon: no such image"} {
+			checkIn(t, "plain", infoLine, at+message, failure, infoLine)
+		}
+	}
+}
+
+func TestACauseNeedsAnException(t *testing.T) {
+	checkIn(t, "plain", infoLine, "Caused by: fatal error in linker", infoLine)
 }
