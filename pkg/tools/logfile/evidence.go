@@ -3,6 +3,7 @@ package logfile
 import (
 	"bytes"
 	"regexp"
+	"time"
 
 	"logstore/pkg/format/logline"
 )
@@ -74,6 +75,8 @@ type evidence struct {
 	// doubts is set while last is in doubt, and afterBlank if a blank line has followed it at once.
 	doubts     bool
 	afterBlank bool
+	// longestGap is the longest gap between two adjacent lines since last.
+	longestGap time.Duration
 
 	section section
 	// announced is set for a report that only a runtime writes.
@@ -108,6 +111,7 @@ func (e *evidence) examine(lines []*sourceLine, maxText int) {
 			e.complete = true
 			return
 		}
+		e.longestGap = max(e.longestGap, line.gapAfter(lines[e.examined-1]))
 		if len(line.text) == 0 {
 			e.examined++
 			e.afterBlank = e.afterBlank || line.gapAfter(e.last) <= atOnce // A later one begins the next write.
@@ -143,7 +147,7 @@ func (e *evidence) begin(first *sourceLine) {
 
 func (e *evidence) record(line *sourceLine, found finding) {
 	e.examined++
-	e.last, e.doubts, e.afterBlank = line, found == inDoubt, false
+	e.last, e.doubts, e.afterBlank, e.longestGap = line, found == inDoubt, false, 0
 	e.complete = line.endsEntry || line.partial // The rest of a partial line must not follow a line feed.
 	if found == inside {
 		e.sure = e.examined

@@ -110,15 +110,16 @@ func (e *evidence) endsWithMessage(lines []*sourceLine, next *sourceLine) bool {
 	return !isRemark || endsWithColon(lines[e.sure-1].text)
 }
 
-// longestPause returns the program's longest pause between two lines with text, among the first n of some lines. The
-// shortest gap of all the lines does not count, since it shows how long the runtime needs for a line.
+// longestPause returns the program's longest pause between the first n of some lines. The shortest gap of all the lines
+// does not count, since it shows how long the runtime needs for a line. The runtime needs that time for a blank line,
+// too, so the gaps around a blank line are not added up.
 func longestPause(lines []*sourceLine, n int) time.Duration {
 	shortest, longest := maxGap, time.Duration(0)
-	withText := lines[0]
 	for i := 1; i < len(lines); i++ {
-		shortest = min(shortest, lines[i].gapAfter(lines[i-1]))
-		if i < n && len(lines[i].text) > 0 {
-			longest, withText = max(longest, lines[i].gapAfter(withText)), lines[i]
+		gap := lines[i].gapAfter(lines[i-1])
+		shortest = min(shortest, gap)
+		if i < n {
+			longest = max(longest, gap)
 		}
 	}
 	return longest - shortest

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"regexp"
 	"strings"
-	"time"
 
 	"logstore/pkg/format/logline"
 )
@@ -87,8 +86,7 @@ func (l *sourceLine) beginsEvent() bool {
 // has text. Blank lines do not count, since many programs begin a write with one. A source without a clock has no
 // pauses.
 func (e *evidence) judgeWithWrite(line *sourceLine) finding {
-	gap := line.gapAfter(e.last)
-	isSameWrite := gap <= messageGap && !line.hasOwnPriority
+	isSameWrite := line.gapAfter(e.last) <= messageGap && !line.hasOwnPriority
 	if isSameWrite && e.isBelowHeader(line) {
 		return inside
 	}
@@ -96,7 +94,7 @@ func (e *evidence) judgeWithWrite(line *sourceLine) finding {
 	if found == inside || !isSameWrite {
 		return found
 	}
-	return max(found, e.judgeInFailure(line, gap))
+	return max(found, e.judgeInFailure(line))
 }
 
 // isBelowHeader reports whether a line of the entry's write is set off below a header that has no message: by its
@@ -120,7 +118,7 @@ func (e *evidence) isBelowHeader(line *sourceLine) bool {
 
 // judgeInFailure judges a line of the entry's write that has no other evidence. It may continue a warning, an error or
 // the message of Python's exception.
-func (e *evidence) judgeInFailure(line *sourceLine, gap time.Duration) finding {
+func (e *evidence) judgeInFailure(line *sourceLine) finding {
 	inException := e.section == afterTraceback
 	if e.doubts || e.section == afterReport {
 		return outside
@@ -135,7 +133,7 @@ func (e *evidence) judgeInFailure(line *sourceLine, gap time.Duration) finding {
 
 	// To join a line that is an error by itself may hide that error, so it needs better evidence.
 	isAnnounced := announcesMore(e.last.text)
-	isWithoutPause := line.seen != 0 && gap <= writeGap
+	isWithoutPause := line.seen != 0 && e.longestGap <= writeGap
 	isSure := isWithoutPause || isAnnounced || inException
 	isOfLoggedError := isSure && isLogged && e.head.level().IsError()
 	switch stated := line.statedLevel(); {

@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -124,4 +125,23 @@ func TestAnEmptyHeaderHidesNoErrorOfATool(t *testing.T) {
 
 func TestACauseNeedsAnException(t *testing.T) {
 	checkIn(t, "plain", infoLine, "Caused by: fatal error in linker", infoLine)
+}
+
+func TestABlankLineOfASlowRuntimeIsNoPause(t *testing.T) {
+	const chain = "\n\nDuring handling of the above exception, another exception occurred:\n\n"
+	for _, c := range []struct {
+		perLine time.Duration
+		entry   string
+	}{
+		{120 * time.Microsecond, warningLine + "\n\n(Background on this error at: https://docs.example/e/1)"},
+		{120 * time.Microsecond, errorLine + "\n\nThe server returned an error"},
+		{600 * time.Microsecond, errorLine + "\n" + pythonTrace + chain + pythonTrace},
+	} {
+		file, at := "", containerStart
+		for line := range strings.SplitSeq(c.entry, "\n") {
+			at = at.Add(c.perLine)
+			file += wrappers["kubelet"](at, stderr, line)
+		}
+		assert.Equal(t, []string{c.entry}, textsOf(t, file, Options{}))
+	}
 }
