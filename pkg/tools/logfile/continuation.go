@@ -50,6 +50,9 @@ func (r *Reader) continues(line []byte) bool {
 // quotedError matches the word for an error as a value, a tag, a cell or a call, where it states nothing.
 var quotedError = regexp.MustCompile("(?i)(?:['\"`<>/]|\\| +)(?:error|fatal|critical)(?:['\"`<>(]| +\\|)")
 
+// goFunction matches the first line of a frame as zap writes it, such as "github.com/a/b.(*Error).Wrap".
+var goFunction = regexp.MustCompile(`^[a-z][\w./-]*\.(?:\(\*?\w+\)\.)?\w+(?:\.\w+)*$`)
+
 // wouldHideError reports whether a line is an error by itself, but the pending entry would be no error with it. The
 // tools that a script calls print such lines between the script's own, and so do the handlers of exceptions.
 func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
@@ -63,7 +66,8 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 		return false
 	}
 	levelOf := logline.DefaultDetector.OfLine
-	if !levelOf(line).IsError() || logline.IsFrame(line) || r.report.begun && logline.IsCause(line) {
+	isOfTrace := logline.IsFrame(line) || r.report.begun && logline.IsCause(line)
+	if !levelOf(line).IsError() || isOfTrace || goFunction.Match(line) {
 		return false
 	}
 	if logline.FormatOf(line) == logline.Text && !levelOf(quotedError.ReplaceAll(line, []byte{' '})).IsError() {
@@ -79,6 +83,7 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 	case announcesMore(r.pending.Text), remark.Match(line), logline.IsCause(line):
 		return false
 	}
+	r.report.refused = r.report.proofFor(r.pending.Text, line, kind)
 	return true
 }
 

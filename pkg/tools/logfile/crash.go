@@ -30,6 +30,8 @@ type report struct {
 	awaitsFrames bool
 	// takesErrors is set once it is known that errors may continue the entry, so that it is not scanned for each line.
 	takesErrors bool
+	// refused says what would show that the error which this warning has just refused is its own (logged_trace.go).
+	refused proof
 	// last is the kind of the last line.
 	last logline.ReportLine
 }
@@ -68,6 +70,8 @@ const (
 	undecided placement = iota
 	inEntry
 	newEntry
+	// unlessError keeps the line in the entry, unless that would hide an error.
+	unlessError
 )
 
 func inEntryIf(belongs bool) placement {
@@ -127,6 +131,8 @@ func (p *report) placeTrace(entry []byte, kind logline.ReportLine, headed bool) 
 	switch level := levelOfEntry(entry); {
 	case level.IsError():
 		return inEntry
+	case level == logline.Warn && isClass(kind) && !p.mayEndWithClass(entry): // A handler may have printed it.
+		return unlessError
 	case level == logline.Warn: // A second traceback is the crash that follows the warning.
 		return inEntryIf(!p.begun || kind != logline.Traceback)
 	case level == logline.Unknown: // The trace makes the entry an error.
@@ -137,6 +143,13 @@ func (p *report) placeTrace(entry []byte, kind logline.ReportLine, headed bool) 
 		return newEntry // The next line shows whether a logger has written the trace (logged_trace.go).
 	}
 	return undecided
+}
+
+// mayEndWithClass reports whether an entry may have a traceback that still lacks its exception. Libraries such as
+// loguru and rich write tracebacks in forms of their own.
+func (p *report) mayEndWithClass(entry []byte) bool {
+	last := bytes.LastIndexByte(entry, '\n') + 1
+	return last > 0 && (!p.begun || beginsWithBlank(entry[last:]))
 }
 
 // levelOfEntry returns the level of an entry's first line.

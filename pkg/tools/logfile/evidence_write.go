@@ -71,8 +71,9 @@ func (l *sourceLine) statedLevel() logline.Level {
 	return logline.DefaultDetector.OfLine(l.text[:min(len(first)+1+len(second), len(l.text))])
 }
 
-// remark matches a line that one pair of brackets encloses, such as "[SQL: …]" below an exception of SQLAlchemy.
-var remark = regexp.MustCompile(`^(?:\((?:[^()]|\([^()]*\))*\)|\[(?:[^\[\]]|\[[^\[\]]*\])*\])$`)
+// remark matches a line that one pair of brackets encloses, such as "[SQL: …]" below an exception of SQLAlchemy, or
+// that tags enclose, as in a quoted error page.
+var remark = regexp.MustCompile(`^(?:\((?:[^()]|\([^()]*\))*\)|\[(?:[^\[\]]|\[[^\[\]]*\])*\]|<\w.*</\w+>)$`)
 
 // beginsEvent reports whether the line has a form that no message has in its middle.
 func (l *sourceLine) beginsEvent() bool {

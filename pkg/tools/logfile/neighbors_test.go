@@ -145,3 +145,33 @@ func TestABlankLineOfASlowRuntimeIsNoPause(t *testing.T) {
 		assert.Equal(t, []string{c.entry}, textsOf(t, file, Options{}))
 	}
 }
+
+func TestAWarningKeepsTheTextOfItsException(t *testing.T) {
+	const chain = "\n\nDuring handling of the above exception, another exception occurred:\n\n"
+	for _, entry := range []string{
+		warningLine + "\ngithub.com/a/b.(*Error).Wrap\n\t/src/error.go:12\nmain.Error\n\t/src/main.go:3",
+		warningLine + "\n" + caughtTrace + "\n<html>\n<h1>502 Server Error</h1>\n</html>",
+		warningLine + "\n" + caughtTrace + "\n500 Internal Server Error\nplease retry" + chain + caughtTrace,
+		warningLine + " Error: Command failed: git pull\nfatal: not a git repository\n" + nodeFrames,
+		warningLine + "\nTypeError: two\nlines" + nodeFrames,
+	} {
+		checkIn(t, "plain", infoLine, entry, infoLine)
+		checkIn(t, "plain", infoLine, entry, "fatal: not a git repository", infoLine)
+	}
+
+	checkIn(t, "kubelet", infoLine, warningLine+"\n"+caughtTrace+"\n<h1>502 Server Error</h1>", infoLine)
+
+	// These frames and chains are the error's own.
+	const quoting = warningLine + " after TypeError: x"
+	checkIn(t, "plain", infoLine, quoting, "Request failed with error: Error: boom"+nodeFrames, infoLine)
+	checkIn(t, "plain", infoLine, quoting, "fatal: no repository\nTypeError: y"+nodeFrames, infoLine)
+	checkIn(t, "plain", infoLine, warningLine+"\n"+caughtTrace, "An error occurred\n"+caughtTrace+chain+caughtTrace)
+}
+
+func TestAWarningHidesNoPrintedException(t *testing.T) {
+	for _, warning := range []string{warningLine, warningLine + "\n" + caughtTrace} {
+		checkEverywhere(t, infoLine, warning, "KeyError: 'price'", infoLine)
+		checkIn(t, "plain", infoLine, warning, "KeyError: 'price'")
+	}
+	checkIn(t, "plain", infoLine, warningLine+"\nSystem.TimeoutException: no answer", warningLine+":\nKeyError: 7")
+}

@@ -134,6 +134,8 @@ type Reader struct {
 	// message is the entry before pending, while that is a trace that may belong to it (logged_trace.go).
 	message          Entry
 	blankBeforeTrace int
+	// awaited is set if message is a warning that has refused the first line of pending.
+	awaited proof
 	// complete has the entries before these two, until they are returned.
 	complete []Entry
 	// joiner has the waiting lines of containers and of the journal. It is empty while there is a pending entry.

@@ -122,13 +122,15 @@ func (r *Reader) join(line *Entry, role lineRole) {
 		text := plain(line.Text, &r.plain)
 		kind := logline.ReportLineOf(text)
 		if r.appendToPending(line, role == continuingLine || r.belongsToPending(text, kind)) {
+			r.joinIfProved(text, kind)
 			r.report.add(text, kind)
 			return
 		}
 		begun = newReport(text, kind)
 		line.Text = bytes.Clone(line.Text)
-		if !r.opts.SingleLines && mayHaveLogged(&r.pending, text, kind) {
-			r.message, r.blankBeforeTrace = r.pending, r.blank
+		mayBelong := r.report.refused != noProof || mayHaveLogged(&r.pending, text, kind)
+		if mayBelong && !r.opts.SingleLines && r.message.Text == nil {
+			r.message, r.blankBeforeTrace, r.awaited = r.pending, r.blank, r.report.refused
 			r.pending, r.sealed, r.report, r.blank = *line, false, begun, 0
 			return
 		}
@@ -140,7 +142,7 @@ func (r *Reader) join(line *Entry, role lineRole) {
 
 // endPending completes the pending entry, if there is one. next is the line after it, or nil.
 func (r *Reader) endPending(next *Entry) {
-	if r.message.Text != nil && next != nil {
+	if r.message.Text != nil && next != nil && r.awaited == noProof {
 		r.joinLoggedTrace(next)
 	}
 	if r.message.Text != nil {
@@ -149,7 +151,7 @@ func (r *Reader) endPending(next *Entry) {
 	if r.pending.Text != nil {
 		r.complete, r.pending = append(r.complete, r.pending), Entry{}
 	}
-	r.blank, r.report = 0, report{}
+	r.blank, r.report, r.awaited = 0, report{}, noProof
 }
 
 // completeAll completes all entries that wait for more lines.
@@ -339,7 +341,7 @@ func (r *Reader) belongsToPending(line []byte, kind logline.ReportLine) bool {
 	}
 	if len(line) > 0 && (r.table == nil || !r.table.isRow(line)) {
 		if place := r.report.place(r.pending.Text, line, kind, r.headed); place != undecided {
-			return place == inEntry
+			return place == inEntry || place == unlessError && !r.wouldHideError(line, kind)
 		}
 	}
 	return r.continues(line) && !r.wouldHideError(line, kind)
