@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
+	"logstore/pkg/querier/logdiff"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -73,6 +74,20 @@ func TestChanged(t *testing.T) {
 	lines = s.call("changed", args{"start": "20m", "query": "service:cart", "other_start": "2h"})
 	require.Contains(t, lines[2], "silent")
 	require.Contains(t, s.call("changed", args{"start": "2h"})[2], "everything is new")
+}
+
+func TestBurstWithANewNameIsNotUrgent(t *testing.T) {
+	s := newStore(t)
+	const failed = "job failed\nTraceback (most recent call last):\n  File \"a.py\", line 3, in run\nKeyError: "
+	for at := -3600.0; at < 3600; at += 20 {
+		s.add(service("job"), at, "info", "order paid")
+	}
+	for i := range 6 {
+		s.add(service("job"), float64(-2001+3*i), "error", failed+"'price'")
+		s.add(service("job"), float64(2001+3*i), "error", failed+"'city'")
+	}
+	require.Contains(t, s.call("changed", nil)[2], `"job" similar: error "job failed"`)
+	require.Less(t, ofChange(logdiff.Related{Level: "error", Change: "similar"}).urgency, serious)
 }
 
 func TestPatterns(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // known one only in a name, the burst has ended, and its size is plausible by the bursts of the known errors.
 //
 // Even then it may be another bug, as a KeyError with another key is. So the burst has a row after all others, which
-// reports more of a known error and counts against no service.
+// calls it similar to a known error and counts against no service.
 const (
 	// burstPause is the longest pause within a burst. A burst of this length needs no longer precedent.
 	burstPause = int64(2 * time.Minute)
@@ -154,14 +154,19 @@ func (p *pattern) noteRetried(w wording, lines []int32) {
 	p.retried = append(p.retried, part)
 }
 
-// retryRows returns the rows of the bursts that have a new name, one row for each message or field. These rows are made
-// after the ranking, and have no score.
+// retryRows returns the rows of the bursts that have a new name, one row for each error. These rows are made after the
+// ranking, and have no score.
 func (t *table) retryRows(s *service) (out []*Row) {
 	var list []*Row
+	origins := map[*Row]*pattern{}
 	for _, p := range s.patterns {
+		if len(p.retried) == 0 || slices.ContainsFunc(s.alarms, func(r *Row) bool { return r.pattern == p }) {
+			continue // An alarm reports all lines of its pattern.
+		}
 		for _, part := range p.retried {
 			c := t.tally(part.lines)
-			list = append(list, t.patternRow(s, part, &c))
+			r := t.patternRow(s, part, &c)
+			list, origins[r] = append(list, r), p
 		}
 	}
 	for _, v := range s.retriedValues {
@@ -175,9 +180,12 @@ func (t *table) retryRows(s *service) (out []*Row) {
 	slices.SortFunc(list, func(a, b *Row) int {
 		return cmp.Or(cmp.Compare(b.Lines, a.Lines), cmp.Compare(a.since, b.since), cmp.Compare(a.LogQL, b.LogQL))
 	})
+	words := func(r *Row) []string { return strings.Fields(meaning.WithoutVariables(r.Value)) }
 	for _, r := range list {
-		r.Change, r.routine = changeMore, true
-		isLead := func(lead *Row) bool { return lead.Name == r.Name && (r.Kind == kindValue || lead.Value == r.Value) }
+		r.Change, r.routine = changeSimilar, true
+		isLead := func(lead *Row) bool {
+			return origins[lead] == origins[r] && lead.Name == r.Name && differInOneName(words(lead), words(r))
+		}
 		if i := slices.IndexFunc(out, isLead); i >= 0 {
 			out[i].fold(r)
 		} else {

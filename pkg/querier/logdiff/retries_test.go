@@ -77,7 +77,7 @@ func TestBurstOfRetriesIsNoNewError(t *testing.T) {
 		for _, carrier := range retriedCarriers {
 			t.Run(name+"/"+carrier, func(t *testing.T) {
 				for _, r := range rowsOfRepeated(t, carriers[carrier], errors) {
-					require.Equal(t, changeMore, r.Change, "%s=%s %s", r.Name, r.Value, r.Title)
+					require.Contains(t, []string{changeMore, changeSimilar}, r.Change, "%s %s", r.Value, r.Title)
 				}
 			})
 		}
@@ -94,7 +94,7 @@ func TestBurstWithANewNameHasAQuietRow(t *testing.T) {
 				isOfBurst := func(r *Row) bool { return strings.Contains(r.Title+r.Value, fresh) }
 				require.Equal(t, len(rows)-1, slices.IndexFunc(rows, isOfBurst))
 				last := rows[len(rows)-1]
-				require.Equal(t, changeMore, last.Change)
+				require.Equal(t, changeSimilar, last.Change)
 				require.EqualValues(t, 18, last.Lines)
 				require.False(t, last.isTrouble())
 			})
@@ -108,6 +108,29 @@ func TestBurstsOfOneMessageShareARow(t *testing.T) {
 		require.Len(t, rows, 1, carrier)
 		require.Equal(t, 1, rows[0].AlsoCount, carrier)
 	}
+}
+
+func TestReportedBurstsHaveNoSecondRow(t *testing.T) {
+	const format = "User %s not found"
+	errors := slices.Concat(clients(format, 6, 1, fourNames...)[:2], clients(format, 100, 1, fourNames...)[2:])
+	for _, carrier := range retriedCarriers {
+		rows := rowsOfRepeated(t, carriers[carrier], errors)
+		require.Len(t, rows, 1, carrier)
+		require.Equal(t, changeMore, rows[0].Change, carrier)
+	}
+}
+
+func TestBurstsOfTwoErrorsHaveTwoRows(t *testing.T) {
+	traceback := func(exception string) (string, []string) {
+		return "job failed\nTraceback (most recent call last):\n  File \"a.py\", line 3, in run\n" + exception, nil
+	}
+	rows := rowsOfRepeated(t, traceback, []repeated{
+		{"KeyError: 'price'", 50, 6, 3}, {"NameError: name 'foo' is not defined", 500, 6, 3},
+		{"KeyError: 'city'", 1500, 9, 3}, {"NameError: name 'bar' is not defined", 1900, 8, 3},
+	})
+	require.Len(t, rows, 2)
+	require.Contains(t, rows[0].Title, "KeyError: 'city'")
+	require.Contains(t, rows[1].Title, "NameError: name 'bar'")
 }
 
 func TestNewCauseIsNoBurstOfRetries(t *testing.T) {

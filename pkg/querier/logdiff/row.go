@@ -17,6 +17,8 @@ const (
 	changeLess   = "less"
 	changeHigher = "higher"
 	changeLower  = "lower"
+	// changeSimilar is a burst that differs from a known error only in a name (retries.go).
+	changeSimilar = "similar"
 )
 
 // maxAlso limits Row.Also.

@@ -146,6 +146,8 @@ func changeRow(c client.Change) []string {
 		}
 	case c.OtherLevel != "":
 		before = "at level " + c.OtherLevel
+	case c.Change == "similar":
+		before = "similar lines"
 	case c.Other == 0:
 		before = "new"
 	}

@@ -22,6 +22,8 @@ func TestChangeRow(t *testing.T) {
 		"error a b", "1 line", "at level warn")
 	f(`{"kind":"value","change":"new","name":"attempt","value":"2","level":"unknown","lines":9,"also_count":7}`,
 		"attempt=2 and 7 more", "9 lines", "new")
+	f(`{"kind":"pattern","change":"similar","value":"job failed","level":"error","lines":18}`,
+		"error job failed", "18 lines", "similar lines")
 	f(`{"kind":"number","name":"took","value":"took <_>","now":1.5,"other":0.0451,"unit":"s","with":["host=a"]}`,
 		"took (95th percentile) in took <_> (host=a)", "1.5s", "45.1ms")
 }
