@@ -13,7 +13,7 @@ export interface Row {
   with: string[];
   // title is a pattern with its exception or error.
   title?: string;
-  // change is new, level, gone, silent, more, less, higher or lower. whole says that the row is about all lines of a service.
+  // change is new, similar, level, gone, silent, more, less, higher or lower. whole says that the row is about all lines of a service.
   change: string; whole?: boolean; other_level?: string; unit?: string;
   // also are other values of the field, or other patterns, that moved with this one; also_count counts all of them.
   also?: { service?: string; name?: string; value: string; title?: string; level?: string; change?: string; since?: string; lines: number; logql: string }[]; also_count?: number;

@@ -71,7 +71,7 @@ function Figures({ row: r, scale }: { row: Row; scale: number }) {
     <>
       <td class="pairs"><span class={`vs ${colour(r)}`} role="img" aria-label={shares} title={shares}><i style={{ width: `${(100 * r.lines) / most}%` }} /><i style={{ width: `${(100 * expected) / most}%` }} /></span></td>
       <td class={`num${hasStopped(r) ? ' up' : ''}`}>{hasStopped(r) && r.lines === 0 ? 'gone' : r.lines < 10 ? linesText(r.lines) : count(r.lines)}</td>
-      <td class={`num ${isNew(r) ? (colour(r) === 'i' ? 'fresh' : 'up') : ''}`} title={`${linesText(r.otherLines)} in the baseline`}>{isNew(r) ? 'new' : equal ? count(r.otherLines) : `≈ ${expected < 10 ? number(Number(expected.toPrecision(1))) : count(Math.round(expected))}`}</td>
+      <td class={`num ${isNew(r) ? (colour(r) === 'i' ? 'fresh' : 'up') : ''}`} title={`${linesText(r.otherLines)} in the baseline`}>{isNew(r) ? 'new' : r.change === 'similar' ? 'similar' : equal ? count(r.otherLines) : `≈ ${expected < 10 ? number(Number(expected.toPrecision(1))) : count(Math.round(expected))}`}</td>
     </>
   );
 }

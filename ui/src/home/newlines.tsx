@@ -66,7 +66,7 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
   await readChanged(
     { ...times, quick: true },
     ({ rows, progress }) => {
-      const fresh = rows.filter((r) => r.kind === 'pattern' && r.other === 0);
+      const fresh = rows.filter((r) => r.kind === 'pattern' && r.other === 0 && r.change !== 'similar');
       const own = fresh.map((r) => ({
         since: r.since,
         level: toLevel(r.level),
