@@ -120,10 +120,10 @@ func accumulate[C any](cpu *cpupool.Slot, m *matrix, agg *syntax.VectorAggregati
 		}
 		c.each(func(k int, v float64) {
 			if to.has[k] {
-				kind.add(&list[k], samplePosition{}, v)
+				kind.add(&list[k], 0, v)
 				return
 			}
-			list[k], to.has[k] = kind.first(samplePosition{}, v), true
+			list[k], to.has[k] = kind.first(0, v), true
 		})
 	}
 	for _, c := range out.all(cpu) {

@@ -32,8 +32,8 @@ type cellKind[C any] struct {
 	// size is the number of bytes of a cell.
 	size int64
 	// first makes a cell of a sample, add adds one to it.
-	first func(at samplePosition, v float64) C
-	add   func(c *C, at samplePosition, v float64)
+	first func(ts int64, v float64) C
+	add   func(c *C, ts int64, v float64)
 	// merge combines two cells, the earlier one first.
 	merge func(a, b C) C
 	value func(c C) float64
@@ -80,9 +80,9 @@ func (s *windowAccumulator[C]) cell(j int) (c *C, has bool, grown int64) {
 func (s *windowAccumulator[C]) add(j int, at samplePosition, v float64) int64 {
 	c, has, grown := s.cell(j)
 	if has {
-		s.kind.add(c, at, v)
+		s.kind.add(c, at.ts, v)
 	} else {
-		*c = s.kind.first(at, v)
+		*c = s.kind.first(at.ts, v)
 	}
 	return grown
 }
@@ -218,8 +218,8 @@ func (s *windowAccumulator[C]) slide(b *buckets) func(k int) maybe[C] {
 // sums are the cells of counts and bytes, which are whole numbers. Those of other values are totals.
 var sums = cellKind[float64]{
 	size:  8,
-	first: func(_ samplePosition, v float64) float64 { return v },
-	add:   func(c *float64, _ samplePosition, v float64) { *c += v },
+	first: func(_ int64, v float64) float64 { return v },
+	add:   func(c *float64, _ int64, v float64) { *c += v },
 	merge: func(a, b float64) float64 { return a + b },
 	value: func(c float64) float64 { return c },
 }
@@ -227,8 +227,8 @@ var sums = cellKind[float64]{
 // counts are the cells of numbers of values.
 var counts = cellKind[float64]{
 	size:  8,
-	first: func(samplePosition, float64) float64 { return 1 },
-	add:   func(c *float64, _ samplePosition, _ float64) { *c++ },
+	first: func(int64, float64) float64 { return 1 },
+	add:   func(c *float64, _ int64, _ float64) { *c++ },
 	merge: func(a, b float64) float64 { return a + b },
 	value: func(c float64) float64 { return c },
 }
@@ -246,9 +246,36 @@ func extreme(better func(a, b float64) bool) cellKind[float64] {
 	}
 	return cellKind[float64]{
 		size:  8,
-		first: func(_ samplePosition, v float64) float64 { return v },
-		add:   func(c *float64, _ samplePosition, v float64) { *c = pick(*c, v) },
+		first: func(_ int64, v float64) float64 { return v },
+		add:   func(c *float64, _ int64, v float64) { *c = pick(*c, v) },
 		merge: pick,
 		value: func(c float64) float64 { return c },
+	}
+}
+
+// timed is the cell of first and last samples.
+type timed struct {
+	ts int64
+	v  float64
+}
+
+// earliest keeps the earlier sample, of equal ones the first seen; latest the later one, of equal ones the last seen.
+var earliest = edges(func(a, b timed) bool { return b.ts < a.ts })
+var latest = edges(func(a, b timed) bool { return b.ts >= a.ts })
+
+// edges keeps b instead of a where replace says so.
+func edges(replace func(a, b timed) bool) cellKind[timed] {
+	pick := func(a, b timed) timed {
+		if replace(a, b) {
+			return b
+		}
+		return a
+	}
+	return cellKind[timed]{
+		size:  16,
+		first: func(ts int64, v float64) timed { return timed{ts, v} },
+		add:   func(c *timed, ts int64, v float64) { *c = pick(*c, timed{ts, v}) },
+		merge: pick,
+		value: func(c timed) float64 { return c.v },
 	}
 }

@@ -18,8 +18,8 @@ var rangeAccumulators = map[string]func(p *rangePlan){
 	syntax.OpStddevOverTime:      useCells(&deviations),
 	syntax.OpStdvarOverTime:      useCells(&variances),
 	syntax.OpQuantileOverTime:    useQuantile,
-	syntax.OpFirstOverTime:       useCells(&earliest),
-	syntax.OpLastOverTime:        useCells(&latest),
+	syntax.OpFirstOverTime:       useEdges(&earliest),
+	syntax.OpLastOverTime:        useEdges(&latest),
 	syntax.OpApproxCountDistinct: useDistinct,
 }
 

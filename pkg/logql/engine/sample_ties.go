@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -23,10 +24,6 @@ type samplePosition struct {
 	stream int32
 }
 
-func (p samplePosition) before(o samplePosition) bool {
-	return p.ts < o.ts || (p.ts == o.ts && p.stream < o.stream)
-}
-
 // rankStreams numbers streams in the order of their labels. The slice keeps its order, which suits the skip indexes.
 func rankStreams(cpu *cpupool.Slot, streams []*stream) {
 	sorted := slices.Clone(streams)
@@ -37,32 +34,84 @@ func rankStreams(cpu *cpupool.Slot, streams []*stream) {
 	}
 }
 
-// edge is the cell of a first or last sample.
-type edge struct {
-	at samplePosition
-	v  float64
+// edgeAccumulator keeps the first or the last sample of each bucket. Most series have one stream, so the ranks of the
+// samples are apart from the cells, and take memory only where another stream has won.
+type edgeAccumulator struct {
+	*windowAccumulator[timed]
+	isLast bool
+	// stream is the rank of the first stream that had a sample, plus one. others has for each page of cells how far the
+	// ranks of their samples are from that rank. It is nil, and so is a page, where they all equal it.
+	stream int32
+	others [][]int32
 }
 
-var (
-	earliest = edges(func(kept, next samplePosition) bool { return next.before(kept) })
-	latest   = edges(func(kept, next samplePosition) bool { return !next.before(kept) })
-)
-
-// edges returns the cells that keep the next sample if replaces says so.
-func edges(replaces func(kept, next samplePosition) bool) cellKind[edge] {
-	pick := func(kept, next edge) edge {
-		if replaces(kept.at, next.at) {
-			return next
+// useEdges keeps the first or the last sample.
+func useEdges(kind *cellKind[timed]) func(*rangePlan) {
+	return func(p *rangePlan) {
+		p.newAccumulator = func(b *buckets) accumulator {
+			return &edgeAccumulator{windowAccumulator: newWindowAccumulator(kind, b.len()), isLast: kind == &latest}
 		}
-		return kept
 	}
-	return cellKind[edge]{
-		size:  24,
-		first: func(at samplePosition, v float64) edge { return edge{at, v} },
-		add:   func(c *edge, at samplePosition, v float64) { *c = pick(*c, edge{at, v}) },
-		merge: pick,
-		value: func(c edge) float64 { return c.v },
+}
+
+func (a *edgeAccumulator) add(j int, at samplePosition, v float64) int64 {
+	c, has, grown := a.cell(j)
+	if has && !a.isReplaced(j, c.ts, at) {
+		return grown
 	}
+	*c = timed{at.ts, v}
+	return grown + a.setRank(j, at.stream)
+}
+
+// isReplaced reports whether the sample of bucket j, which has a timestamp, yields to the next one.
+func (a *edgeAccumulator) isReplaced(j int, ts int64, next samplePosition) bool {
+	isEarlier := next.ts < ts || (next.ts == ts && next.stream < a.rank(j))
+	return isEarlier != a.isLast
+}
+
+func (a *edgeAccumulator) rank(j int) int32 {
+	if a.others == nil || a.others[j/pageBuckets] == nil {
+		return a.stream - 1
+	}
+	return a.stream - 1 + a.others[j/pageBuckets][j%pageBuckets]
+}
+
+// setRank returns the bytes of memory that it took.
+func (a *edgeAccumulator) setRank(j int, rank int32) (grown int64) {
+	if a.stream == 0 {
+		a.stream = rank + 1
+	}
+	if rank == a.rank(j) {
+		return 0
+	}
+	if a.others == nil {
+		a.others = make([][]int32, len(a.pages))
+	}
+	page := &a.others[j/pageBuckets]
+	if *page == nil {
+		*page, grown = make([]int32, a.width), 4*int64(a.width)
+	}
+	(*page)[j%pageBuckets] = rank - (a.stream - 1)
+	return grown
+}
+
+// merge first removes the loser from each bucket in which both accumulators have a sample.
+func (a *edgeAccumulator) merge(cpu *cpupool.Slot, other accumulator) (grown int64) {
+	o := other.(*edgeAccumulator)
+	for i := range o.pages {
+		for set := o.pages[i].has; set != 0; set &= set - 1 {
+			k := bits.TrailingZeros64(set)
+			j := i*pageBuckets + k
+			next := samplePosition{ts: o.pages[i].cells[k].ts, stream: o.rank(j)}
+			if kept, has := a.get(j); has && !a.isReplaced(j, kept.ts, next) {
+				o.pages[i].has &^= 1 << k
+				continue
+			}
+			a.pages[i].has &^= 1 << k
+			grown += a.setRank(j, next.stream)
+		}
+	}
+	return grown + a.windowAccumulator.merge(cpu, o.windowAccumulator)
 }
 
 // orderedAccumulator is a sampleAccumulator whose windows have their ties in order. It notes where the stream changes,

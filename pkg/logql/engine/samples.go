@@ -16,12 +16,6 @@ type sampleAccumulator struct {
 	value   windowFunc
 }
 
-// timed is a sample with its timestamp.
-type timed struct {
-	ts int64
-	v  float64
-}
-
 // windowFunc calculates a window's value of its samples in the order of time; ok is false if they have none. It may
 // reorder scratch, which has at least as much room as there are samples. It reports to cpu what exceeds one pass.
 type windowFunc func(cpu *cpupool.Slot, window []timed, start, end int64, scratch []float64) (v float64, ok bool)

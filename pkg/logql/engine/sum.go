@@ -53,8 +53,8 @@ func (s Sum) over(n float64) Sum {
 // totals are the cells of sums of values that may have fractions.
 var totals = cellKind[Sum]{
 	size:  16,
-	first: func(_ samplePosition, v float64) Sum { return Sum{Value: v} },
-	add:   func(c *Sum, _ samplePosition, v float64) { c.add(v) },
+	first: func(_ int64, v float64) Sum { return Sum{Value: v} },
+	add:   func(c *Sum, _ int64, v float64) { c.add(v) },
 	merge: Sum.Plus,
 	value: func(c Sum) float64 { return rounded(c.Value, c.Rest).Value },
 }
@@ -73,8 +73,8 @@ const meanScale = 0x1p-32
 
 var means = cellKind[mean]{
 	size:  24,
-	first: func(_ samplePosition, v float64) mean { return mean{1, Sum{Value: v * meanScale}} },
-	add:   func(c *mean, _ samplePosition, v float64) { c.n++; c.sum.add(float64(v * meanScale)) },
+	first: func(_ int64, v float64) mean { return mean{1, Sum{Value: v * meanScale}} },
+	add:   func(c *mean, _ int64, v float64) { c.n++; c.sum.add(float64(v * meanScale)) },
 	merge: func(a, b mean) mean { return mean{a.n + b.n, a.sum.Plus(b.sum)} },
 	value: func(c mean) float64 { return c.sum.over(c.n).Value / meanScale },
 }
@@ -114,8 +114,8 @@ func mergeSpreads(a, b varianceCell) varianceCell {
 func spreads(value func(s varianceCell) float64) cellKind[varianceCell] {
 	return cellKind[varianceCell]{
 		size:  48,
-		first: func(_ samplePosition, v float64) varianceCell { return varianceCell{n: 1, origin: v} },
-		add:   func(c *varianceCell, _ samplePosition, v float64) { c.add(v) },
+		first: func(_ int64, v float64) varianceCell { return varianceCell{n: 1, origin: v} },
+		add:   func(c *varianceCell, _ int64, v float64) { c.add(v) },
 		merge: mergeSpreads,
 		value: value,
 	}

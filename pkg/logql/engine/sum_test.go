@@ -19,10 +19,10 @@ func cellOf[C any](r *rand.Rand, kind *cellKind[C], values []float64) C {
 	var parts []C
 	for i, v := range values {
 		if i == 0 || r.IntN(4) == 0 {
-			parts = append(parts, kind.first(samplePosition{}, v))
+			parts = append(parts, kind.first(0, v))
 			continue
 		}
-		kind.add(&parts[r.IntN(len(parts))], samplePosition{}, v)
+		kind.add(&parts[r.IntN(len(parts))], 0, v)
 	}
 	r.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
 	for _, p := range parts[1:] {
