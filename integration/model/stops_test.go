@@ -50,7 +50,7 @@ func drawStops(seed uint64) *History {
 		}
 		d.add(Op{Kind: opRetire, Members: member}, Op{Kind: opPartition}, Op{Kind: opSlow})
 		d.add(Op{Kind: opStart, Members: member}, Op{Kind: opSleep, Sleep: 20 * time.Second})
-		// While the bucket takes no records, only the members that have seen a stop know that it has left lines.
+		// While the bucket takes no records, no member can tell that another one has lost its disk.
 		if !isCutOff || fault != bucketNoPuts {
 			d.add(Op{Kind: opCheck})
 		}
@@ -70,18 +70,19 @@ func (d *drawer) scaleDown() {
 	members := d.all()
 	d.add(Op{Kind: opFlush, Members: members})
 	d.push()
-	d.add(Op{Kind: opScaleDown, Members: members})
+	d.add(Op{Kind: opScaleDown, Members: members, Fault: oneOf(d.Rand, bucketNoChunks, bucketNoPuts)})
 	d.add(Op{Kind: opSettle}, Op{Kind: opCheck})
 }
 
-// opScaleDown retires the first of some members in a calm cluster, kills the second, and asks the third.
+// opScaleDown retires the first of some members in a calm cluster, while its bucket has a fault. Then it kills the
+// second, and asks the third.
 const opScaleDown = "scale-down"
 
-func (w *world) scaleDown(indexes []int) {
+func (w *world) scaleDown(indexes []int, fault string) {
 	if !w.calm() {
 		return
 	}
-	w.apply(Op{Kind: opBucket, Members: indexes[:1], Fault: bucketNoChunks})
+	w.apply(Op{Kind: opBucket, Members: indexes[:1], Fault: fault})
 	w.apply(Op{Kind: opRetire, Members: indexes[:1]})
 	time.Sleep(20 * time.Second)
 	w.apply(Op{Kind: opKill, Members: indexes[1:2]})

@@ -186,7 +186,7 @@ func (w *world) apply(op Op) {
 	case opRetire:
 		w.retire(w.members[op.Members[0]])
 	case opScaleDown:
-		w.scaleDown(op.Members)
+		w.scaleDown(op.Members, op.Fault)
 	case opStartAll:
 		w.startAll()
 	case opStopAll:

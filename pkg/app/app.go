@@ -425,6 +425,7 @@ func (a *App) Run(ctx context.Context) error {
 	a.states.Set("server", "Stopping")
 	a.delayShutdown(ctx)
 	a.lastStop()
+	a.ledger.BeginStop()
 	err = parts.Stop("syslog", "server", "authentication")
 	a.tasks.End() // no request starts a task any more
 	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor"))

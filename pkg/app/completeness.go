@@ -24,6 +24,7 @@ func (a *App) newLedger() error {
 		Factor:           a.set.Copies,
 		ZoneAware:        a.set.Ring.ZoneAware,
 		AcceptUnrecorded: a.set.AcceptUnrecorded,
+		StaysInRing:      !a.set.Ring.Unregister,
 		AwaitFor:         a.awaitDeadFor(),
 		ExcludedZones:    a.set.Ring.ExcludedZones,
 		Horizon:          max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,

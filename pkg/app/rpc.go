@@ -124,6 +124,7 @@ func (a *App) serveMembers() {
 func (a *App) serveNotifications() {
 	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
 	callCopiesDropped.Serve(a.rpcServer, a.onCopiesDropped)
+	callFinished.Serve(a.rpcServer, a.onFinished)
 	callStateHome.Serve(a.rpcServer, a.answerStateHome)
 	callIndexChanged.Serve(a.rpcServer, a.onIndexChanged)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/compactor"
 )
@@ -27,23 +28,40 @@ func (a *App) newWatermarks() {
 	a.watermarks = watermark.New(deps)
 }
 
-// reportStop tells the register and the peers of a stopping member what has become of its lines.
+// callFinished has the incarnation of a stopping member that has transferred all its lines to enough peers, and cannot
+// record that. A peer that misses the call flushes when the member has left the ring.
+var callFinished = cluster.Call[uint64, cluster.None]{
+	Name:     "await-restart",
+	Question: cluster.JSON[uint64](),
+	Answer:   cluster.Nothing,
+	Timeout:  time.Second,
+}
+
+// onFinished serves callFinished.
+func (a *App) onFinished(_ context.Context, incarnation uint64) (cluster.None, error) {
+	a.ledger.PeerFinished(incarnation)
+	return cluster.None{}, nil
+}
+
+// reportStop tells the register and the peers of a stopping member what has become of its lines. The record comes
+// first, so that a flush of the peers ends the placements in it.
 func (a *App) reportStop(ctx context.Context) {
 	if !a.writes() {
 		return
 	}
-	isEmpty := a.watermarks.Empty()
-	if isEmpty {
-		a.ledger.Leave(ctx)
-	} else {
+	if !a.watermarks.Empty() {
 		a.ledger.StopUnfinished(ctx)
-	}
-	// The record comes first, so that the flush of the peers ends the placements in it.
-	if !isEmpty || !a.ledger.TransfersAreReplicated() {
 		a.watermarks.AnnounceHandOver(ctx)
+		if a.ingester.HasUnflushed() {
+			a.ring.StayListed()
+		}
+		return
 	}
-	if a.ingester.HasUnflushed() {
-		a.ring.StayListed()
+	switch isRecorded := a.ledger.Leave(ctx); {
+	case !a.ledger.TransfersAreReplicated():
+		a.watermarks.AnnounceHandOver(ctx)
+	case !isRecorded:
+		callFinished.Ask(ctx, a.members, cluster.Answering, a.ring.Self().Incarnation)
 	}
 }
 

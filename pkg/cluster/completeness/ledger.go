@@ -28,6 +28,8 @@ type Config struct {
 	ZoneAware bool
 	// AcceptUnrecorded (logstore.accept_unrecorded_writes) lets no write wait for the record of its placement.
 	AcceptUnrecorded bool
+	// StaysInRing is set if a member that stops does not unregister.
+	StaysInRing bool
 	// Horizon is the time after which a running member has put a line, and its index rows, into the bucket.
 	Horizon time.Duration
 	// AwaitFor is how long a dead member is expected back after the ring has removed it. It is at most Horizon.
@@ -118,10 +120,13 @@ type Ledger struct {
 	observed *view
 	// handOverAt is when a peer last handed lines over. It is zero once this member has flushed them.
 	handOverAt time.Time
-	// transferExposed is set once this member has transferred something to too few peers.
+	// transferred is set once this member has transferred something, and transferExposed if it went to too few peers.
+	transferred     bool
 	transferExposed bool
+	// finished is the field of that name in the record. It is replaced, never changed.
+	finished []process
 	// unfinished has the unfinished stops whose disks are not back, sorted. It is replaced, never changed.
-	// stopsUnfinished is set once this process ends in that way (unfinished.go).
+	// stopsUnfinished is set once this process has begun to stop (unfinished.go).
 	unfinished      []process
 	stopsUnfinished bool
 	// joined is set once this member has been active in the ring.
@@ -258,7 +263,7 @@ func (l *Ledger) sync() []ring.Member {
 	for i := range before {
 		m := &before[i]
 		now := l.listed[m.ID]
-		if now != nil && endedWhileLeaving(m, now) {
+		if now != nil && l.endedWhileLeaving(m, now) {
 			unfinished = append(unfinished, process{ID: m.ID, Incarnation: m.Incarnation})
 		}
 		switch {
@@ -274,6 +279,7 @@ func (l *Ledger) sync() []ring.Member {
 	known := len(l.departed)
 	maps.DeleteFunc(l.departed, func(name string, _ departure) bool { return l.listed[name] != nil })
 	l.changed = l.changed || len(l.departed) != known
+	l.noteFinishedLocked(v)
 	l.noteUnfinishedLocked(v, unfinished)
 	l.observeLocked(v)
 	l.noteAbsencesLocked(v)

@@ -45,9 +45,11 @@ func (l *Ledger) LoseWAL(ctx context.Context) {
 	l.tryPublish(ctx)
 }
 
-// Leave records that all lines of this member are in the bucket or transferred, and that it takes no more.
-func (l *Ledger) Leave(ctx context.Context) {
+// Leave records that all lines of this member are in the bucket or transferred, and that it takes no more. It
+// reports whether the register has that. After a transfer it does not wait for a bucket that has just failed.
+func (l *Ledger) Leave(ctx context.Context) (recorded bool) {
 	l.mu.Lock()
+	hasTransferred := l.transferred
 	l.left = true
 	l.ends++
 	l.version++
@@ -59,7 +61,11 @@ func (l *Ledger) Leave(ctx context.Context) {
 	}
 	l.mu.Unlock()
 	l.save()
+	if hasTransferred && l.publishing.err() != nil {
+		return false
+	}
 	l.tryPublish(ctx)
+	return l.publishing.err() == nil
 }
 
 // tryPublish brings the register up to date if the bucket allows it. Run repeats an attempt that has failed.
@@ -161,10 +167,10 @@ func (l *Ledger) nextRecord(v *view) []*exposure {
 		WAL:         &mark,
 		Outlived:    l.outlived,
 		Unfinished:  l.unfinished,
+		Finished:    l.finished,
 	}
-	self := process{ID: r.ID, Incarnation: r.Incarnation}
-	if l.stopsUnfinished && !slices.Contains(r.Unfinished, self) {
-		r.Unfinished = append(slices.Clone(r.Unfinished), self)
+	if l.stopsUnfinished && !l.left && !slices.Contains(r.Unfinished, r.process()) {
+		r.Unfinished = append(slices.Clone(r.Unfinished), r.process())
 	}
 	for _, name := range l.continues {
 		if v.has(name) && !slices.Contains(r.Continues, name) {

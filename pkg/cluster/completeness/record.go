@@ -48,6 +48,8 @@ type record struct {
 	Outlived []string `json:"outlived,omitempty"`
 	// Unfinished has the processes, of any member, that have stopped and left lines behind (unfinished.go).
 	Unfinished []process `json:"unfinished,omitempty"`
+	// Finished has the processes that have left, but could tell only their peers (transfers.go).
+	Finished []process `json:"finished,omitempty"`
 }
 
 // after reports whether a record is later than another one, which may be nil.

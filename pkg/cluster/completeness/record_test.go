@@ -52,7 +52,7 @@ func TestRecordWithALog(t *testing.T) {
 	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
 }
 
-// TestRecordWithAnUnfinishedStop reads and writes the field that release 0.11.0 does not have.
+// TestRecordWithAnUnfinishedStop reads and writes the fields that release 0.11.0 does not have.
 func TestRecordWithAnUnfinishedStop(t *testing.T) {
 	golden, err := os.ReadFile("testdata/record-1-unfinished.json")
 	require.NoError(t, err)

@@ -167,7 +167,12 @@ func (l *Ledger) readView(ctx context.Context, before *view) (*view, error) {
 		return nil, err
 	}
 	close(records)
+	var all []*record
 	for r := range records {
+		all = append(all, r)
+	}
+	l.markFinished(all)
+	for _, r := range all {
 		v.records[r.author()], v.byID[r.ID] = r, append(v.byID[r.ID], r)
 	}
 	v.findRenames()

@@ -1,6 +1,8 @@
 package completeness
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -9,13 +11,21 @@ import (
 	"logstore/pkg/ring"
 )
 
-// handOver stops a member that has given all its lines to some peers.
+// handOver stops a member that has given all its lines to some peers. If it is offline, only the member "a" hears
+// of that.
 func (c *testCluster) handOver(id string, to ...string) {
 	var holders []*ring.Member
 	for _, peer := range to {
 		holders = append(holders, &ring.Member{ID: peer})
 	}
-	c.running[id].Transferred(holders...)
+	m := c.running[id]
+	m.Transferred(holders...)
+	c.change(func() {
+		c.ring[slices.IndexFunc(c.ring, func(m ring.Member) bool { return m.ID == id })].State = ring.Leaving
+	})
+	if !m.Leave(c.t.Context()) {
+		c.running["a"].PeerFinished(m.cfg.Self.Incarnation)
+	}
 	c.leave(id)
 }
 
@@ -27,18 +37,24 @@ func TestReplicatedHandOverNeedsNoRepair(t *testing.T) {
 		"another dies":       func(c *testCluster) { c.kill("c") },
 		"another hands over": func(c *testCluster) { c.handOver("c", "a", "d") },
 	} {
-		t.Run(name, func(t *testing.T) {
-			inCluster(t, 2, []string{"a", "b", "c", "d"}, func(t *testing.T, c *testCluster) {
-				s := c.startSurvivor()
-				c.handOver("b", "a", "c")
-				pass(10 * time.Second)
-				next(c)
-				pass(time.Minute)
-				require.Zero(t, s.flushes())
-				require.Empty(t, s.exposed())
-				require.Empty(t, c.warnings("a"))
+		for _, isRecorded := range []bool{true, false} {
+			t.Run(fmt.Sprint(name, ", recorded: ", isRecorded), func(t *testing.T) {
+				inCluster(t, 2, []string{"a", "b", "c", "d"}, func(t *testing.T, c *testCluster) {
+					s := c.startSurvivor()
+					c.setOffline("b", !isRecorded)
+					c.handOver("b", "a", "c")
+					c.setOffline("b", false)
+					pass(10 * time.Second)
+					next(c)
+					pass(time.Minute)
+					require.Zero(t, s.flushes())
+					require.Empty(t, s.exposed())
+					for id := range c.running {
+						require.Empty(t, c.warnings(id), id)
+					}
+				})
 			})
-		})
+		}
 	}
 }
 

@@ -10,15 +10,16 @@ import (
 )
 
 // A stop is unfinished if the process ends with lines that it has neither put into the bucket nor transferred. The
-// process says so in its last record. It may be killed first, or find the bucket down, so its peers also take note of
-// a process that falls silent while the ring shows it as leaving. Each member repeats in its own record what it has
-// seen or read, because any of them may lose its disk next.
+// process says so in its record from the beginning of its stop, since it may be killed. The bucket may be down, so its
+// peers also take note of a process that falls silent while the ring shows it as leaving. Each member repeats in its
+// own record what it has seen or read, because any of them may lose its disk next.
 //
 // A flush of the ring's members repairs only the lines that these members hold. If the disk of an unfinished stop is
 // gone, and so are the disks that may have had its other replicas, their records stay and answers have a warning.
 // That ends when an operator gives the member up, or after the horizon.
 //
-// Disks that are lost in crashes alone cause no such warning. A new cluster on a copy of the bucket looks the same.
+// Disks that are lost in crashes alone cause no such warning. A new cluster on a copy of the bucket looks the same. A lost
+// disk shows only once the next process has written its record.
 
 // process identifies one run of a member.
 type process struct {
@@ -26,19 +27,28 @@ type process struct {
 	Incarnation uint64 `json:"incarnation"`
 }
 
-// StopUnfinished records that this process ends with lines that are neither in the bucket nor transferred.
-func (l *Ledger) StopUnfinished(ctx context.Context) {
+func (r *record) process() process { return process{ID: r.ID, Incarnation: r.Incarnation} }
+
+// BeginStop notes that this process stops. The stop counts as unfinished until Leave. Run writes the record.
+func (l *Ledger) BeginStop() {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.stopsUnfinished = true
 	l.version++
-	l.mu.Unlock()
-	l.tryPublish(ctx)
+}
+
+// StopUnfinished writes the record of BeginStop before the process ends, unless the bucket has just failed to take it.
+func (l *Ledger) StopUnfinished(ctx context.Context) {
+	if l.publishing.err() == nil {
+		l.tryPublish(ctx)
+	}
 }
 
 // endedWhileLeaving reports whether a peer has ended without leaving the ring, although it had begun to. before and now
-// are its entries in two states of the ring.
-func endedWhileLeaving(before, now *ring.Member) bool {
-	return !now.Self && before.State == ring.Leaving && (!now.Healthy || now.Incarnation != before.Incarnation)
+// are its entries in two states of the ring. If members do not unregister, each stop ends in that way.
+func (l *Ledger) endedWhileLeaving(before, now *ring.Member) bool {
+	hasEnded := !now.Healthy || now.Incarnation != before.Incarnation
+	return !l.cfg.StaysInRing && !now.Self && before.State == ring.Leaving && hasEnded
 }
 
 // standsForLocked reports whether a record stands for the disk on which a process has ended. The last former disk
@@ -60,16 +70,21 @@ func (l *Ledger) noteUnfinishedLocked(v *view, seen []process) {
 	stops = slices.DeleteFunc(stops, func(p process) bool {
 		return !slices.ContainsFunc(v.byID[p.ID], func(r *record) bool { return l.standsForLocked(v, r, p) })
 	})
+	l.setStopsLocked(&l.unfinished, stops)
+}
+
+// setStopsLocked replaces a list of processes that the record of this member has.
+func (l *Ledger) setStopsLocked(list *[]process, stops []process) {
 	slices.SortFunc(stops, func(a, b process) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Incarnation, b.Incarnation))
 	})
-	if stops = slices.Compact(stops); !slices.Equal(stops, l.unfinished) {
-		l.unfinished = stops
+	if stops = slices.Compact(stops); !slices.Equal(stops, *list) {
+		*list = stops
 		l.version++
 	}
 }
 
-// goneLocked returns, by the ID of the member, the record of the last disk that is gone for good, or may be.
+// goneLocked returns, by the ID of the member, the record of the last disk that is gone for good.
 func (l *Ledger) goneLocked() map[string]*record {
 	v, gone := l.observed, map[string]*record{}
 	for _, r := range v.records {
@@ -77,11 +92,6 @@ func (l *Ledger) goneLocked() map[string]*record {
 		d, departed := l.departed[name]
 		if outside && departed && !r.Left && !d.mayRun() && r.after(gone[r.ID]) {
 			gone[r.ID] = r
-		}
-	}
-	for _, id := range l.mayHideGapLocked() {
-		if r := v.latest(id); !r.Left {
-			gone[id] = r
 		}
 	}
 	return gone
@@ -125,7 +135,8 @@ func (l *Ledger) gapsLocked() map[string]absentee {
 // process has not seen earlier stops. After an outage of the bucket, their witnesses may need a tick to record them.
 func (l *Ledger) mayShowGapLocked(v *view, r *record) bool {
 	_, isGap := l.gapsLocked()[r.ID]
-	return isGap || l.firstPublishedAt.IsZero() || v.began.Sub(l.firstPublishedAt) < 2*tickPeriod
+	isNew := l.firstPublishedAt.IsZero() || v.began.Sub(l.firstPublishedAt) < 2*tickPeriod
+	return isGap || isNew || len(l.mayHideGapLocked()) > 0
 }
 
 // mayHideGapLocked returns the IDs of the members that run a process without a record in the view, while there is an

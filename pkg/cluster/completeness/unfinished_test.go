@@ -21,6 +21,7 @@ func (c *testCluster) killWhileLeaving(id string) {
 
 // stopUnfinished ends a member that says so itself, while no peer sees it leave.
 func (c *testCluster) stopUnfinished(id string) {
+	c.running[id].BeginStop()
 	c.running[id].StopUnfinished(c.t.Context())
 	c.kill(id)
 }
@@ -53,7 +54,6 @@ func TestUnfinishedStopWarnsOnceItsLastReplicaIsGone(t *testing.T) {
 			c.killWhileLeaving("a")
 			c.startEmpty("a")
 			crash(c, "b")
-			require.NotEmpty(c.t, c.warnings("c"))
 			c.setOffline("a", false)
 			c.setOffline("c", false)
 			c.flush("a", "b", "c")
@@ -62,6 +62,16 @@ func TestUnfinishedStopWarnsOnceItsLastReplicaIsGone(t *testing.T) {
 		"all witnesses lose their disks": {2, func(c *testCluster) {
 			c.killWhileLeaving("a")
 			c.kill("b", "c")
+			c.startEmpty("a")
+			c.startEmpty("b")
+			c.startEmpty("c")
+		}, true},
+		"all are killed in their stops": {2, func(c *testCluster) {
+			for _, m := range c.running {
+				m.BeginStop()
+			}
+			pass(2 * time.Second)
+			c.kill("a", "b", "c")
 			c.startEmpty("a")
 			c.startEmpty("b")
 			c.startEmpty("c")
@@ -85,6 +95,14 @@ func TestUnfinishedStopWarnsOnceItsLastReplicaIsGone(t *testing.T) {
 		"it returns with its disk": {2, func(c *testCluster) {
 			c.stopUnfinished("a")
 			c.start("a")
+			crash(c, "b")
+		}, false},
+		"members do not unregister": {2, func(c *testCluster) {
+			c.kill("a", "b", "c")
+			c.configure = func(cfg *Config, _ *Deps) { cfg.StaysInRing = true }
+			c.start("a", "b", "c")
+			c.killWhileLeaving("a")
+			c.startEmpty("a")
 			crash(c, "b")
 		}, false},
 		"crashes alone": {2, func(c *testCluster) { crash(c, "a"); crash(c, "b") }, false},
@@ -136,4 +154,16 @@ func TestWarningOfAGapEnds(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestMembersWithTheirDisksCauseNoWarningBeforeTheirRecords(t *testing.T) {
+	inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+		for _, id := range []string{"a", "b"} {
+			c.stopUnfinished(id)
+			c.setOffline(id, true)
+			c.start(id)
+		}
+		pass(time.Minute)
+		require.Empty(t, c.warnings("c"))
+	})
 }
