@@ -18,8 +18,8 @@ import (
 // gone, and so are the disks that may have had its other replicas, their records stay and answers have a warning.
 // That ends when an operator gives the member up, or after the horizon.
 //
-// Disks that are lost in crashes alone cause no such warning. A new cluster on a copy of the bucket looks the same. A lost
-// disk shows only once the next process has written its record.
+// Disks that are lost in crashes alone cause no such warning. A new cluster on a copy of the bucket looks the same.
+// A lost disk shows only once the next process has written its record.
 
 // process identifies one run of a member.
 type process struct {
@@ -131,8 +131,8 @@ func (l *Ledger) gapsLocked() map[string]absentee {
 	return gaps
 }
 
-// mayShowGapLocked reports whether the record of a departure has to stay, although all members have flushed since. A new
-// process has not seen earlier stops. After an outage of the bucket, their witnesses may need a tick to record them.
+// mayShowGapLocked reports whether the record of a departure has to stay, although all members have flushed since.
+// A new process has not seen earlier stops, and after an outage their witnesses may need a tick to record them.
 func (l *Ledger) mayShowGapLocked(v *view, r *record) bool {
 	_, isGap := l.gapsLocked()[r.ID]
 	isNew := l.firstPublishedAt.IsZero() || v.began.Sub(l.firstPublishedAt) < 2*tickPeriod

@@ -70,7 +70,7 @@ func (a *edgeAccumulator) isReplaced(j int, ts int64, next samplePosition) bool 
 }
 
 func (a *edgeAccumulator) rank(j int) int32 {
-	if a.others == nil || a.others[j/pageBuckets] == nil {
+	if len(a.others) == 0 || a.others[j/pageBuckets] == nil {
 		return a.stream - 1
 	}
 	return a.stream - 1 + a.others[j/pageBuckets][j%pageBuckets]

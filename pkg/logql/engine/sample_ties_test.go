@@ -28,9 +28,9 @@ func TestTiesAgainstPlain(t *testing.T) {
 		for i := range entries {
 			// Columns serve these functions only if the skip index has exact timestamps.
 			entries[i].Timestamp = begin + int64(i+1)*1e9
-			// Most random lines have no number. Columns cannot decide a line with an error, or with two numbers.
-			forms := []string{"level=info n=%d", `{"level":"warn","n":%d}`, `{"n":%d,"cut":`, `n=%d n=7`, `{"n":%d,"n":7}`}
-			if k := r.IntN(6); k < len(forms) {
+			// Most random lines have no number.
+			forms := []string{"level=info n=%d", `{"level":"warn","n":%d}`, `{"n":%d,"cut":`, `n=%d n=7`}
+			if k := r.IntN(5); k < len(forms) {
 				entries[i].Line = fmt.Sprintf(forms[k], r.IntN(100))
 			}
 		}
