@@ -28,8 +28,8 @@ func (a *App) newWatermarks() {
 	a.watermarks = watermark.New(deps)
 }
 
-// callFinished has the incarnation of a stopping member that has transferred all its lines to enough peers, and cannot
-// record that. A peer that misses the call flushes when the member has left the ring.
+// callFinished has the incarnation of a stopping member that has left no line behind, and cannot record that. Its
+// bits are inverted if transfers lack replicas, so that release 0.11.0 finds no such process and repairs at once.
 var callFinished = cluster.Call[uint64, cluster.None]{
 	Name:     "await-restart",
 	Question: cluster.JSON[uint64](),
@@ -37,9 +37,10 @@ var callFinished = cluster.Call[uint64, cluster.None]{
 	Timeout:  time.Second,
 }
 
-// onFinished serves callFinished.
+// onFinished serves callFinished. Only one reading of the number names a member.
 func (a *App) onFinished(_ context.Context, incarnation uint64) (cluster.None, error) {
-	a.ledger.PeerFinished(incarnation)
+	a.ledger.PeerFinished(incarnation, false)
+	a.ledger.PeerFinished(^incarnation, true)
 	return cluster.None{}, nil
 }
 
@@ -57,11 +58,13 @@ func (a *App) reportStop(ctx context.Context) {
 		}
 		return
 	}
-	switch isRecorded := a.ledger.Leave(ctx); {
-	case !a.ledger.TransfersAreReplicated():
+	isRecorded, incarnation := a.ledger.Leave(ctx), a.ring.Self().Incarnation
+	if !a.ledger.TransfersAreReplicated() {
 		a.watermarks.AnnounceHandOver(ctx)
-	case !isRecorded:
-		callFinished.Ask(ctx, a.members, cluster.Answering, a.ring.Self().Incarnation)
+		incarnation = ^incarnation
+	}
+	if !isRecorded {
+		callFinished.Ask(ctx, a.members, cluster.Answering, incarnation)
 	}
 }
 

@@ -129,6 +129,8 @@ type Ledger struct {
 	// stopsUnfinished is set once this process has begun to stop (unfinished.go).
 	unfinished      []process
 	stopsUnfinished bool
+	// stopSeenAt is when this member last added to these lists by itself. An older view may lack the records.
+	stopSeenAt time.Time
 	// joined is set once this member has been active in the ring.
 	joined bool
 	// wasHealthy has the members of the ring that this process has seen healthy.

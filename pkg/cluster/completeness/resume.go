@@ -131,6 +131,8 @@ func (l *Ledger) inheritLocked(last *record, hasLines bool) {
 	l.ends += last.Ends
 	l.carryLocked(last.spread, hasLines && !last.Left && last.Zone != l.cfg.Self.Zone)
 	l.continues = append(l.continues, last.Continues...)
+	l.setStopsLocked(&l.finished, slices.Concat(l.finished, last.Finished))
+	l.setStopsLocked(&l.unfinished, slices.Concat(l.unfinished, last.Unfinished))
 	if hasLines {
 		l.outlived = last.Outlived
 	}

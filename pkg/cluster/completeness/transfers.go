@@ -11,8 +11,9 @@ import (
 // one that has flushed: each line is either in the bucket or a write on other members, regular or exposed. Only the
 // exposed ones need a repair. The file unfinished.go is about a stop that leaves lines behind.
 //
-// The bucket may not take the record that says so. If all transfers have their replicas, the member then tells its
-// peers. They repeat that in their own records, and all members read its last record as one that has left.
+// The bucket may not take the record that says so. The member then tells its peers, which repeat that in their own
+// records. If all transfers have their replicas, members read its last record as one that has left. Otherwise that
+// record lacks placements, so the member counts as a missing replica until the peers have flushed.
 
 // Transferred notes that this member has given lines or their index rows to peers, which may be their only holders now.
 // It does not wait for the bucket, whose failure may be the reason for a transfer. Until the register has the
@@ -37,13 +38,16 @@ func (l *Ledger) TransfersAreReplicated() bool {
 	return !l.transferExposed
 }
 
-// PeerFinished notes that the process of a stopping peer has transferred all its unflushed lines to enough members.
-func (l *Ledger) PeerFinished(incarnation uint64) {
+// PeerFinished notes that the process of a stopping peer has left no line behind. exposed is set if it has
+// transferred some to too few members.
+func (l *Ledger) PeerFinished(incarnation uint64, exposed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, m := range l.members {
 		if m.Incarnation == incarnation && m.State == ring.Leaving && !m.Self {
-			l.setStopsLocked(&l.finished, append(slices.Clone(l.finished), process{ID: m.ID, Incarnation: incarnation}))
+			l.stopSeenAt = time.Now()
+			stop := process{ID: m.ID, Incarnation: incarnation, Exposed: exposed}
+			l.setStopsLocked(&l.finished, append(slices.Clone(l.finished), stop))
 		}
 	}
 }
@@ -55,7 +59,8 @@ func (l *Ledger) noteFinishedLocked(v *view) {
 		stops = append(stops, r.Finished...)
 	}
 	l.setStopsLocked(&l.finished, slices.DeleteFunc(stops, func(p process) bool {
-		return !slices.ContainsFunc(v.byID[p.ID], func(r *record) bool { return r.process() == p })
+		hasRecord := slices.ContainsFunc(v.byID[p.ID], func(r *record) bool { return p.is(r.process()) })
+		return !hasRecord && v.began.After(l.stopSeenAt)
 	}))
 }
 
@@ -69,7 +74,8 @@ func (l *Ledger) markFinished(records []*record) {
 		stops = append(stops, r.Finished...)
 	}
 	for i, r := range records {
-		if !r.Left && !r.Unrecorded && slices.Contains(stops, r.process()) {
+		isReplicated := func(p process) bool { return p.is(r.process()) && !p.Exposed }
+		if !r.Left && !r.Unrecorded && slices.ContainsFunc(stops, isReplicated) {
 			left := *r
 			left.Left, left.Ends = true, r.Ends+1
 			records[i] = &left

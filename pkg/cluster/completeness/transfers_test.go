@@ -24,7 +24,7 @@ func (c *testCluster) handOver(id string, to ...string) {
 		c.ring[slices.IndexFunc(c.ring, func(m ring.Member) bool { return m.ID == id })].State = ring.Leaving
 	})
 	if !m.Leave(c.t.Context()) {
-		c.running["a"].PeerFinished(m.cfg.Self.Incarnation)
+		c.running["a"].PeerFinished(m.cfg.Self.Incarnation, !m.TransfersAreReplicated())
 	}
 	c.leave(id)
 }
@@ -90,6 +90,30 @@ func TestOneTransferToTooFewPeersNeedsARepair(t *testing.T) {
 			a.Transferred(peers[0])
 			a.Transferred(peers...)
 			require.False(t, a.TransfersAreReplicated())
+		})
+	}
+}
+
+// The bucket takes the record from the beginning of a stop, but not the one from its end.
+func TestUnrecordedHandOverToTooFewPeersLeavesNoGap(t *testing.T) {
+	for _, factor := range []int{1, 2} {
+		inCluster(t, factor, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+			c.running["b"].BeginStop()
+			pass(2 * time.Second)
+			c.setOffline("b", true)
+			c.handOver("b", "a")
+			c.setOffline("b", false)
+			c.startEmpty("b")
+			c.kill("a")
+			require.NotEmpty(t, c.warnings("c"), "the only holder is missing")
+
+			c.start("a")
+			c.kill("c")
+			c.startEmpty("c")
+			pass(viewLifetime)
+			for id := range c.running {
+				require.Empty(t, c.warnings(id), "factor %d, %s", factor, id)
+			}
 		})
 	}
 }

@@ -25,9 +25,15 @@ import (
 type process struct {
 	ID          string `json:"id"`
 	Incarnation uint64 `json:"incarnation"`
+	// Exposed is set in a finished stop (transfers.go) if some of its transfers lack replicas.
+	Exposed bool `json:"exposed,omitempty"`
 }
 
 func (r *record) process() process { return process{ID: r.ID, Incarnation: r.Incarnation} }
+
+func (p process) is(other process) bool {
+	return p.ID == other.ID && p.Incarnation == other.Incarnation
+}
 
 // BeginStop notes that this process stops. The stop counts as unfinished until Leave. Run writes the record.
 func (l *Ledger) BeginStop() {
@@ -60,15 +66,19 @@ func (l *Ledger) standsForLocked(v *view, r *record, p process) bool {
 	return r.Incarnation == p.Incarnation || r.Incarnation > p.Incarnation && r != v.current(r.ID, l.listed[r.ID])
 }
 
-// noteUnfinishedLocked adds the unfinished stops that the ring and the register show, and drops those whose disks are
-// back, or have no record any more.
+// noteUnfinishedLocked adds the unfinished stops that the ring and the register show, and drops those that have
+// finished after all, and those whose disks are back or have no record any more.
 func (l *Ledger) noteUnfinishedLocked(v *view, seen []process) {
+	if len(seen) > 0 {
+		l.stopSeenAt = time.Now()
+	}
 	stops := slices.Concat(l.unfinished, seen)
 	for _, r := range v.records {
 		stops = append(stops, r.Unfinished...)
 	}
 	stops = slices.DeleteFunc(stops, func(p process) bool {
-		return !slices.ContainsFunc(v.byID[p.ID], func(r *record) bool { return l.standsForLocked(v, r, p) })
+		isAbsent := slices.ContainsFunc(v.byID[p.ID], func(r *record) bool { return l.standsForLocked(v, r, p) })
+		return (!isAbsent && v.began.After(l.stopSeenAt)) || slices.ContainsFunc(l.finished, p.is)
 	})
 	l.setStopsLocked(&l.unfinished, stops)
 }
