@@ -100,12 +100,10 @@ type facts struct {
 
 // finding is the result of the rule. The zero finding means that the answer is complete and may be cached.
 type finding struct {
-	// tooMany is set if all holders of a regular write may be absent.
+	// tooMany is set if all holders of a regular write may be absent, or those of lines that a stop has left.
 	tooMany bool
 	// unreplicated is set if all holders of an exposed write may be absent.
 	unreplicated bool
-	// gap is set if lines that a stop has left may be lost.
-	gap bool
 	// rejected is set if an absent member rejects the calls of the reader.
 	rejected bool
 	// besideLoki is set if Loki runs in the cluster.
@@ -117,16 +115,14 @@ type finding struct {
 }
 
 // incomplete reports whether the answer may lack lines.
-func (f finding) incomplete() bool {
-	return f.tooMany || f.unreplicated || f.gap || f.rejected || f.besideLoki
-}
+func (f finding) incomplete() bool { return f.tooMany || f.unreplicated || f.rejected || f.besideLoki }
 
 // judge is the rule. The package comment argues it.
 func judge(f *facts) (out finding) {
 	out = judgeExpected(f)
 	for _, a := range f.absent {
 		if a.gap {
-			out.gap = true
+			out.tooMany = true
 			out.causes = append(slices.Clip(out.causes), a)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // one that has flushed: each line is either in the bucket or a write on other members, regular or exposed. Only the
 // exposed ones need a repair. The file unfinished.go is about a stop that leaves lines behind.
 //
-// The bucket may not take the record that says so. The member then tells its peers, which repeat that in their own
+// The bucket may not take the member's last record. The member then tells its peers, which repeat that in their own
 // records. If all transfers have their replicas, members read its last record as one that has left. Otherwise that
 // record lacks placements, so the member counts as a missing replica until the peers have flushed.
 

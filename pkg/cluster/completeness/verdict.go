@@ -107,7 +107,7 @@ func causes(f *logql.FetchStats) string {
 
 // record adds a finding to the facts of an answer.
 func (f finding) record(to *logql.FetchStats) {
-	if f.tooMany || f.gap {
+	if f.tooMany {
 		to.Incomplete.Store(true)
 	}
 	if f.unreplicated {
