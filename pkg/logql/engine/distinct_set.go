@@ -31,7 +31,7 @@ type exactRoom struct {
 // reset makes room for a run that draws on an account: half of what the query may hold, up to maxExactBytes.
 func (r *exactRoom) reset(memory *membudget.Account) {
 	r.memory = memory
-	r.free.Store(min(maxExactBytes, memory.Limit()/2-memory.Needed()))
+	r.free.Store(min(maxExactBytes, memory.Limit()/2-memory.Held()))
 }
 
 // resize reports whether a set may change its size, and books the change.
