@@ -85,6 +85,8 @@ func (l *Line) stage(s syntax.Stage) bool {
 		return l.holds(s.Filter)
 	case *syntax.Search:
 		return l.matchesAll(s.Nodes)
+	case *syntax.Extract:
+		l.extractField(s)
 	case *syntax.JSONParser:
 		if len(s.Extractions) > 0 {
 			l.jsonFields(s.Extractions)
