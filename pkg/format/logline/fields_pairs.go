@@ -1,9 +1,32 @@
 package logline
 
-import "bytes"
+import (
+	"bytes"
+
+	"logstore/internal/shortcut"
+)
+
+var keyTextSwitch = shortcut.NewSwitch("key-text")
+
+// mayHaveName reports whether a line has the longest run of letters and digits of a name, or an escape that may hide
+// it. That is many times faster than a scan of its pairs.
+func mayHaveName(line []byte, name string) bool {
+	longest, from := "", 0
+	for i := range len(name) {
+		if c := name[i]; !isLetter(c) && !isDigit(c) {
+			from = i + 1
+		} else if i+1-from > len(longest) {
+			longest = name[from : i+1]
+		}
+	}
+	return bytes.Contains(line, []byte(longest)) || bytes.Contains(line, []byte(`\u`)) || keyTextSwitch.Off()
+}
 
 // pairs yields the fields of a line in logfmt or plain text.
 func (r *Reader) pairs(format Format, yield func(*Field) bool) {
+	if format == Text && !mayHaveName(r.line, r.want) {
+		return
+	}
 	s := scanPairs(r.line, format)
 	f := &r.field
 	for !r.stopped && s.next() {

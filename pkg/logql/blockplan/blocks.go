@@ -31,7 +31,7 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 	blocks := index.Blocks()
 	// A catalogue counts the values of a field over the whole chunk, so one hidden line shows in that of every block.
 	allMasked := p.needs.Detail == Fields && touchesAny(in.mask, blocks)
-	var words skipindex.WordReader
+	var words wordReaders
 	var skipped [skipReasons]int
 
 	for i := range blocks {
@@ -189,13 +189,12 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 
 	oneSeries := p.metadataOnly && p.needs.OneSeries(stream, b.MetaBytes > 0)
 	oneBucket := p.inOneBucket(s.First, s.Last)
-	bucketsKnown := oneBucket || (b.HasTimes() && b.Clean(p.finestBound))
 	switch {
 	case oneSeries && oneBucket:
 		return Stats, NoReason
 	case p.needs.Additive && p.summarize(stream, s):
 		return Bounds, NoReason
-	case !bucketsKnown, p.needs.ExactTimes && !b.Exact():
+	case p.needs.ExactTimes && !b.Exact(), !oneBucket && !p.knowsBuckets(b):
 		return Lines, RoundedTimes
 	case p.lengths && !b.HasLengths():
 		return Lines, NoLengths

@@ -36,6 +36,9 @@ type ColumnSource struct {
 	parts skipindex.Parts
 	// partsBesideFilters replace parts in a chunk whose vocabulary has the column of the line filters.
 	partsBesideFilters skipindex.Parts
+	// ofFilters is the number of that column, if there is one. lacksFilters is set if it is cached for no block.
+	ofFilters    int
+	lacksFilters bool
 	// allStored is set if skip indexes may have each of the columns.
 	allStored bool
 	// scansTiny is set if line filters leave so little work in a tiny block that columns save nothing.
@@ -72,14 +75,17 @@ func NewColumnSource(
 	if id, err := tenant.ID(ctx); err == nil {
 		c.tenant = xxhash.Sum64String(id)
 	}
-	missing, otherMissing, some := false, false, false
+	otherMissing, some := false, false
 	c.allStored = true
 	for i := range c.Columns {
 		spec := &c.Columns[i]
 		c.parts |= spec.Parts()
 		c.allStored = c.allStored && spec.Parts() != 0
-		if spec.Parts() == 0 && !c.cache.Has(spec.ID) && !spec.Optional() {
-			missing, otherMissing = true, otherMissing || !spec.OfLineFilters()
+		lacking := spec.Parts() == 0 && !c.cache.Has(spec.ID) && !spec.Optional()
+		if spec.OfLineFilters() {
+			c.ofFilters, c.lacksFilters = i, lacking
+		} else {
+			otherMissing = otherMissing || lacking
 		}
 		some = some || spec.Parts() != 0 || c.cache.Has(spec.ID)
 		if n := len(c.sources); n == 0 || c.sources[n-1] != spec.Source {
@@ -91,7 +97,7 @@ func NewColumnSource(
 	if !otherMissing {
 		c.partsBesideFilters = c.parts
 	}
-	if missing || !some {
+	if c.lacksFilters || otherMissing || !some {
 		c.parts = 0
 	}
 	return c
@@ -142,11 +148,10 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 		if !c.Needs(i, stream) {
 			continue
 		}
-		if c.Columns[i].OfLineFilters() && s.ByVocabulary() {
-			found[i].Data = s.kept
+		var ok bool
+		if found[i].Data, ok = s.listedColumn(i); ok {
 			continue
 		}
-		var ok bool
 		if found[i].Data, ok = c.Stored(i, d); ok {
 			if found[i].Data != nil {
 				c.cache.CountStored()

@@ -18,7 +18,8 @@
 // This package alone reads the mask of a chunk (logql.Mask). A block that the mask may touch is never answered by
 // statistics, bounds, columns or a catalogue. All other blocks are planned as if there were no mask.
 //
-// The vocabulary of a chunk rules out blocks exactly, and yields the column of line filters that look for words.
+// The vocabulary of a chunk rules out blocks exactly, and yields the columns of line filters and searches that look for
+// words.
 //
 // A column may prove useless when it is decoded. The executor then calls Step.FallBack, so that the reasons of the
 // executed steps say what happened.

@@ -44,8 +44,8 @@ type Step struct {
 	Columns []columns.Encoded
 	// Summary is set for the access Bounds.
 	Summary pipeline.Summary
-	// kept is the column of the line filters, if a vocabulary has it.
-	kept []byte
+	// listed are the columns that a vocabulary has.
+	listed []wordColumn
 	// texts is the part of the block in the names and values of its chunk's metadata, for Sizes.
 	texts float64
 	// Block is nil until the block is read.

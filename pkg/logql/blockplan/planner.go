@@ -19,11 +19,12 @@ type Planner struct {
 	// filters are the zones of the Bloom filters that the pipeline needs, and fields the parts that its columns need.
 	filters skipindex.Parts
 	fields  skipindex.Parts
-	// words is nil if vocabularies cannot help. wordParts are the parts that they need, and countsWords is set if they
-	// may replace the lines.
+	// words is nil if vocabularies know nothing of the line filters. wordParts are the parts that they need, and
+	// countsWords is set if they may yield the column of the line filters. searched are their other columns.
 	words       *pipeline.Words
 	wordParts   skipindex.Parts
 	countsWords bool
+	searched    []searchedColumn
 	// compares is set if the bounds of fields may rule out blocks, and summarizes if they may answer blocks.
 	compares   bool
 	summarizes bool
@@ -87,7 +88,7 @@ func finest(bounds []int64) int64 {
 
 // UsesSkipIndexes reports whether the query loads the skip indexes of all its chunks.
 func (p *Planner) UsesSkipIndexes() bool {
-	hasParts := p.fields != 0 || p.filters != 0 || p.words != nil || p.compares
+	hasParts := p.fields != 0 || p.filters != 0 || p.wordParts != 0 || p.compares
 	return p.needs.Detail != Samples || p.metadataOnly || hasParts
 }
 
@@ -168,6 +169,7 @@ const fewBlocks = 16
 
 // plan loads as few parts of the skip index as possible. It first tries the parts that may answer all blocks. Then it
 // adds the Bloom filters, and the columns of fields and the vocabulary only if the filters leave many blocks.
+// The zones for the keys of fields come last, since only blocks of plain text need them.
 func (p *Planner) plan(
 	stream labels.Labels, c *Chunk, shared Shared, load func(skipindex.Parts) (logql.BlockIndex, error),
 ) (Plan, error) {
@@ -205,7 +207,13 @@ func (p *Planner) plan(
 		}
 	}
 
-	index, err := load(parts | fields | words)
+	parts |= fields | words
+	index, err := load(parts)
+	if index != nil && err == nil && p.needs.Columns != nil && parts.Has(skipindex.FieldCatalogue) {
+		if keys := p.needs.Columns.KeyParts(index.Blocks()); !parts.Has(keys) {
+			index, err = load(parts | keys)
+		}
+	}
 	if index == nil || err != nil {
 		return Plan{}, err
 	}

@@ -14,7 +14,7 @@ type PartStats struct {
 	// Streams and Chunks were selected. The other numbers but Bytes and Lines are of blocks: those that were counted by the
 	// statistics of their chunk, ruled out by the skip index, answered by it, answered by columns, and decompressed.
 	Streams, Chunks, Counted, Skipped, Described, Columnar, Read int64
-	// ByVocabulary counts those of Columnar whose line filters were answered by a vocabulary.
+	// ByVocabulary counts those of Columnar whose line filters or searched words were answered by a vocabulary.
 	ByVocabulary int64
 	// Bytes and Lines are what was decompressed and walked.
 	Bytes, Lines int64

@@ -69,6 +69,8 @@ func (c *clause) questions() (out []question) {
 type answer struct {
 	question
 	words *entryFilter
+	// key holds for a line that has a value. It is nil if Bloom filters cannot tell.
+	key []skipindex.Predicate
 	// terms test the values. required is set if an entry that fails the only term is dropped.
 	terms    []*term
 	required bool
@@ -87,7 +89,7 @@ func (c *Columnar) answerTo(q question) *answer {
 		}
 	}
 
-	a := &answer{question: q}
+	a := &answer{question: q, key: q.keyFilter()}
 	c.Columns = append(c.Columns, ColumnSpec{
 		ID:     columns.IDOf(searchSource, string(rune(q.kind))+q.name),
 		Source: columns.IDOf(searchSource, string(rune(q.kind))+q.name),

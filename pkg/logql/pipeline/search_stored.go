@@ -57,6 +57,9 @@ func (c *Columnar) Stored(i int, b *skipindex.Block) (column []byte, ok bool) {
 		}
 		return o.column, o.column != nil
 	}
+	if a.lacksKey(b) {
+		return nil, true
+	}
 	return storedAnswer(b, a.question)
 }
 
@@ -106,13 +109,17 @@ func storedAnswer(b *skipindex.Block, q question) (column []byte, ok bool) {
 	case parser == skipindex.JSON && mayBeInArray(b, label):
 		return nil, false
 	case f.Values == 0:
-		// If requests have the values, a column of the cache is the faster way.
-		part := logline.PartNamed(q.name)
-		return nil, part <= logline.Status || !outlineOf(b).requests
+		return nil, !requestsHave(b, logline.PartNamed(q.name))
 	case label != q.name && spelledName(f.Path) != q.name:
 		return nil, false
 	}
 	return f.Column, f.Column != nil
+}
+
+// requestsHave reports whether the requests in a block may have a part that outlines lack. An empty column would then
+// have these lines read, so a column of the cache is the faster way.
+func requestsHave(b *skipindex.Block, part logline.Part) bool {
+	return part > logline.Status && outlineOf(b).requests
 }
 
 // spelledName returns the name that searches have for a path of a catalogue. Fields of logfmt have no path.

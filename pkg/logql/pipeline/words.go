@@ -76,5 +76,17 @@ func needleOf(text string, fold bool) skipindex.Needle {
 	return skipindex.Needle{Text: text, Find: linematch.Literal{Text: text, Fold: fold}.Finder()}
 }
 
+// SearchedWords returns the test for the lines of a verbatim block that a column has. It is nil unless the column is
+// that of some words of a search, and vocabularies can tell exactly.
+//
+// A search also finds a word in which a letter is escaped. A verbatim block has no such escape for a letter of ASCII.
+func (spec *ColumnSpec) SearchedWords() *skipindex.WordTest {
+	var w Words
+	if a := spec.answer; a == nil || a.words == nil || !a.words.verbatim || !w.addExactly(a.words.text) {
+		return nil
+	}
+	return &w.WordTest
+}
+
 // OfLineFilters reports whether the column has the lines that the line filters keep.
 func (spec *ColumnSpec) OfLineFilters() bool { return spec.kind == filterColumn }
