@@ -14,7 +14,7 @@ import (
 )
 
 // TestServicesRoute reads two steps and the two before, from memory and from the bucket. Each line lies exactly at the
-// beginning of a step.
+// beginning of a step. It counts for the step before, unless that belongs to another range.
 func TestServicesRoute(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProcess(t, t.TempDir(), "-querier.max-query-series=1")
@@ -46,9 +46,9 @@ func TestServicesRoute(t *testing.T) {
 		_, body, err := p.Get(path + "step=1m")
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
-		require.Equal(t, "[{cron [0,0,0,1] null null {}} {edge [1,1,1,1] [1,1,1,1] [1,0,0,1] {[1,2,3,4]}} "+
-			"{shop [0,0,0,1] null [0,0,0,1] {[null,null,null,7]}} "+
-			"{worker [0,1,1,1] null [0,0,0,0] {[null,null,null,0.005]}}]", fmt.Sprintf("%s", answer.Services))
+		require.Equal(t, "[{cron [0,0,1,0] null null {}} {edge [2,0,2,0] [2,0,2,0] [1,0,1,0] {[1.95,null,3.95,null]}} "+
+			"{shop [0,0,1,0] null [0,0,1,0] {[null,null,7,null]}} "+
+			"{worker [1,0,2,0] null [0,0,0,0] {[null,null,0.005,null]}}]", fmt.Sprintf("%s", answer.Services))
 	}
 	requireRows()
 	require.NoError(t, p.Stop(), p.Log())
@@ -59,5 +59,42 @@ func TestServicesRoute(t *testing.T) {
 		status, body, err := p.Get(path + bad)
 		require.NoError(t, err)
 		require.Equal(t, http.StatusBadRequest, status, "%s: %s", bad, body)
+	}
+}
+
+// TestServicesHaveTheLinesOfTheirRanges has a line in each whole second, and ranges that overlap or lie apart.
+func TestServicesHaveTheLinesOfTheirRanges(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	start := time.Now().Add(-time.Hour).Truncate(time.Minute)
+	stream := wire.PushStream{Labels: `{service_name="clock"}`}
+	for i := -600; i <= 600; i++ {
+		at := start.Add(time.Duration(i) * time.Second)
+		stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: at.UnixNano(), Line: []byte("ERROR tick")})
+	}
+	require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+
+	for _, c := range []struct {
+		seconds int64
+		shift   string
+		lines   []int
+	}{
+		{60, "1m", []int{60, 60}},
+		{180, "1m", []int{61, 60, 59, 61, 60, 59}},
+		{180, "3m", []int{61, 60, 59, 61, 60, 59}},
+		{120, "9m", []int{61, 59, 61, 59}},
+		{120, "12m", []int{0, 0, 61, 59}},
+	} {
+		const path = "/logstore/api/v1/services?only=counts&step=1m&start=%d&end=%d&shift=%s"
+		_, body, err := p.Get(fmt.Sprintf(path, start.Unix(), start.Unix()+c.seconds, c.shift))
+		require.NoError(t, err)
+		var answer struct {
+			Services []struct{ Lines, Errors []int }
+		}
+		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
+		require.Len(t, answer.Services, 1, body)
+		require.Equal(t, c.lines, answer.Services[0].Lines, "%+v", c)
+		require.Equal(t, c.lines, answer.Services[0].Errors, "%+v", c)
 	}
 }

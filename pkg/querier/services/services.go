@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -68,6 +69,8 @@ type reader struct {
 	querier search.Querier
 	label   string
 	byName  map[string]*Service
+	// edgeSteps calls findEdgeSteps once.
+	edgeSteps func() ([]edgeStep, error)
 }
 
 // Read returns the overview. If only the latencies fail, the context gets a warning.
@@ -80,6 +83,7 @@ func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) 
 	}
 
 	names := slices.Sorted(maps.Keys(r.byName))
+	r.edgeSteps = sync.OnceValues(func() ([]edgeStep, error) { return r.findEdgeSteps(ctx, names) })
 	if req.Counts {
 		if err := r.count(ctx, names); err != nil {
 			return out, err
@@ -216,11 +220,11 @@ func (r *reader) countInto(ctx context.Context, query *syntax.LogQuery, list fun
 
 func (r *reader) steps() int { return int((r.Range.End - r.Range.Start) / int64(r.Step)) }
 
-// window has the lines of a step: with its beginning and without its end, as in a log query.
-func (r *reader) window() string { return fmt.Sprintf("[%dms] offset 1ns", r.Step.Milliseconds()) }
+// window has the lines of a step: with its end and without its beginning (edges.go).
+func (r *reader) window() string { return fmt.Sprintf("[%dms]", r.Step.Milliseconds()) }
 
-// eachPoint evaluates a metric query at the end of each step of both ranges.
-func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service, step int, v float64)) error {
+// eachUsualPoint is eachPoint without regard to the edges of the ranges.
+func (r *reader) eachUsualPoint(ctx context.Context, text string, add func(s *Service, step int, v float64)) error {
 	expr, err := syntax.Parse(text)
 	if err != nil {
 		return err
