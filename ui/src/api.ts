@@ -1,4 +1,5 @@
 // The HTTP API of the store, as the page uses it. Paths are Loki's, and logstore's own under /logstore/.
+import { ns } from './instants';
 
 // base is the path prefix under which the server stands: the page itself is at <base>/ui/.
 export const base = location.pathname.replace(/\/ui(\/.*)?$/, '');
@@ -125,8 +126,7 @@ export interface Explain {
   cached_results: number; requested_cached_results: number; bytes_fetched: number; bytes_from_cache: number;
 }
 
-// ns turns milliseconds into the nanoseconds of the API without losing digits.
-export const ns = (at: number | string) => (typeof at === 'string' ? at : `${Math.round(at)}000000`);
+export { ns };
 
 // lineHeaders ask for entries with the parts of EntryMeta that the flags name. By default these are all that a row needs.
 export const lineHeaders = (tags: string, flags = ['read-requests']) => ({ 'X-Loki-Response-Encoding-Flags': ['categorize-labels', ...flags].join(','), 'X-Query-Tags': tags });

@@ -1,6 +1,7 @@
 // Links for colleagues. A link has all that decides what they see, also what the sender's browser only remembers.
 import { type Entry, tenant } from './api';
-import { nsToMs, type Range, resolveRange } from './time';
+import { inAddress } from './instants';
+import { exactRange, nsToMs, type Range } from './time';
 import { address } from './url';
 
 // linkTo returns the whole URL of a place in Explore. fallback is the tenant for a user who has chosen none.
@@ -9,8 +10,8 @@ export const linkTo = (params: Record<string, string>, fallback = '') =>
 
 // fixedRange returns the times that a range means now.
 export function fixedRange(range: Range): Range {
-  const { start, end } = resolveRange(range);
-  return { from: String(start), to: String(end) };
+  const { start, end } = exactRange(range);
+  return { from: inAddress(start), to: inAddress(end) };
 }
 
 function fnv1a(text: string): string {

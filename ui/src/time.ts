@@ -4,7 +4,13 @@ import { clock } from './zone';
 
 export interface Range { from: string; to: string }
 
-export const resolveRange = (r: Range, now = Date.now()) => ({ start: readTime(r.from, false, now)?.at ?? NaN, end: readTime(r.to, true, now)?.at ?? NaN });
+// exactRange is the range of a query for lines, which may be that of a bar (instants.ts).
+export const exactRange = (r: Range, now = Date.now()) => ({ start: readTime(r.from, false, now)?.at ?? NaN, end: readTime(r.to, true, now)?.at ?? NaN });
+
+export function resolveRange(r: Range, now = Date.now()) {
+  const { start, end } = exactRange(r, now);
+  return { start: Math.floor(start), end: Math.floor(end) };
+}
 
 export const quick: [from: string, to: string, text: string][] = [
   ['now-5m', 'now', 'Last 5 minutes'], ['now-15m', 'now', 'Last 15 minutes'], ['now-1h', 'now', 'Last hour'], ['now-3h', 'now', 'Last 3 hours'],
@@ -27,7 +33,7 @@ export const nsToMs = (ts: string) => Number(ts.slice(0, -6));
 
 // between says a span in one line, without what both ends have in common.
 export function between(start: number, end: number): string {
-  const [a, b] = [local(start, start % 1e3 !== 0 || end % 1e3 !== 0), local(end, start % 1e3 !== 0 || end % 1e3 !== 0)];
+  const millis = start % 1e3 >= 1 || end % 1e3 >= 1, [a, b] = [local(start, millis), local(end, millis)];
   return `${a} to ${a.slice(0, 10) === b.slice(0, 10) ? b.slice(11) : b}`;
 }
 

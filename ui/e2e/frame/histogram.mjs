@@ -61,6 +61,7 @@ test('bars stand over their time and have its lines, and zooming into one shows 
     await found(bars[i].lines);
     const inside = await barsOf({ from: bars[i].start, to: bars[i].end });
     assert.equal(inside.reduce((n, b) => n + b.lines, 0), bars[i].lines);
+    assert.equal(await page.locator('[data-row]').count(), bars[i].lines, 'the list has what the bar has counted');
     await page.goBack();
     await barsOf(range);
   }
@@ -76,4 +77,24 @@ test('a bar is chosen and opened by keyboard', async () => {
   assert.match(await plot.getAttribute('aria-valuetext'), /: (error|info) 1$/);
   await page.keyboard.press('Enter');
   await found(1);
+});
+
+test('with timestamps in whole seconds, a bar lists just its lines, also after a reload', async () => {
+  const whole = { from: now - 5 * minute, to: now };
+  const seconds = Array.from({ length: 303 }, (_, i) => whole.from + (i - 1) * 1e3);
+  await push({ app: 'seconds' }, seconds.map((ms) => [nano(ms, 0), `level=info second=${(ms - whole.from) / 1e3}.`]));
+  await go(page, find('{app="seconds"}', whole));
+  await found(300);
+  const bars = await barsOf(whole);
+  for (const [i, expected] of [[0, [5, 4, 3, 2, 1, 0]], [1, [10, 9, 8, 7, 6]], [bars.length - 1, [299, 298, 297, 296]]]) {
+    assert.equal(bars[i].lines, expected.length);
+    await page.locator('.column').nth(i).click();
+    await barsOf({ from: bars[i].start, to: bars[i].end });
+    await page.reload();
+    await found(expected.length);
+    const rows = await page.locator('[data-row]').allTextContents();
+    assert.deepEqual(rows.map((row) => Number(/second\W*(\d+)\./.exec(row)[1])), expected);
+    await page.goBack();
+    await barsOf(whole);
+  }
 });

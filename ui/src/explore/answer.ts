@@ -4,7 +4,7 @@ import { isMetric, logPart } from '../logql';
 import { levelsOf, logqlOf, searchOf, withLevels, type Search } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { remember } from '../store';
-import { niceStep, resolveRange } from '../time';
+import { exactRange, niceStep, resolveRange } from '../time';
 import { understood } from '../when';
 import type { Visit } from '../visit';
 import type { Asked } from './asked';
@@ -49,10 +49,9 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked 
       if (known.counts.running) count(known, abort.signal);
       return () => abort.abort();
     }
-    const { start, end } = resolveRange(range);
+    const metric = isMetric(query), { start, end } = metric ? resolveRange(range) : exactRange(range);
     if (!(start < end)) { setError(`Invalid time range: ${range.from} to ${range.to}. ${understood}`); return; }
-    const metric = isMetric(query);
-    const step = niceStep(end - start, metric ? 240 : 120);
+    const step = niceStep(Math.round(end - start), metric ? 240 : 120);
     const since = Date.now(), { signal } = abort;
     const tag = `Request=${crypto.getRandomValues(new Uint32Array(2)).join('')}`, tags = `Source=ui,${tag}`;
     const running = { tag, query: '', start, end, since, stop: () => { abort.abort(); setRun(null); setError(`Stopped after ${Math.round((Date.now() - since) / 1e3)} s.`); } };

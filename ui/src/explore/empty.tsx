@@ -10,6 +10,7 @@ import type { Range } from '../time';
 import { count } from '../units';
 import type { Shown } from './shown';
 import { useLoad } from './load';
+import { whole } from './table/groups';
 
 // Wider is a query without one of its filters.
 type Wider = [filter: string, query: string];
@@ -30,7 +31,7 @@ function withoutLastStage(query: string): Wider[] {
 
 async function counted(text: string, start: number, end: number, signal: AbortSignal): Promise<number> {
   const log = logPart(await logqlOf(text, start, end, signal));
-  const a = await json<{ data: { result: (Series & { value: [number, string] })[] } }>('/loki/api/v1/query', { query: `sum(count_over_time(${log} | drop __error__, __error_details__ [${Math.round(end - start)}ms] offset 1ns))`, time: ns(end) }, signal, 'Source=ui');
+  const a = await json<{ data: { result: (Series & { value: [number, string] })[] } }>('/loki/api/v1/query', { query: `sum(count_over_time(${log} | drop __error__, __error_details__ ${whole({ start, end })}))`, time: ns(end) }, signal, 'Source=ui');
   return Number(a.data.result[0]?.value[1] ?? 0);
 }
 

@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Entry } from '../api';
 import type { Compared } from '../changed/open';
 import { Icon } from '../icons/icon';
+import { inAddress } from '../instants';
 import { levels, type Level } from '../level';
 import { addFirst, logPart } from '../logql';
 import { later } from '../later';
@@ -57,7 +58,7 @@ export function Results(props: Props) {
   const { tab, versus, limit, direction, marked } = asked;
   const was = useBefore(shown, versus), patterns = usePatterns(shown, tab === 'patterns' && !props.compared && shown.answer.kind === 'logs' ? logPart(shown.asked) ?? shown.asked : '');
   const log = logPart(shown.asked) ?? shown.asked, catalogue = useFields(log, shown);
-  const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: String(start), to: String(end) }, marked: '' }); };
+  const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: inAddress(start), to: inAddress(end) }, marked: '' }); };
   const compare = <Compare versus={versus} {...shown} to={to} />;
   const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
   if (shown.answer.kind === 'series') {

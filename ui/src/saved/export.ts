@@ -2,9 +2,10 @@
 import { tenant } from '../api';
 import { unitOf, type Unit } from '../explore/charts/measure';
 import { titleOf } from '../explore/charts/title';
+import { rfc3339 } from '../instants';
 import { isMetric, logPart } from '../logql';
 import { isSearch } from '../search/terms';
-import { resolveRange, type Range } from '../time';
+import { exactRange, type Range } from '../time';
 
 // units are Grafana's names of units.
 const units: Record<Unit, string> = { '': 'short', s: 's', ms: 'ms', us: 'µs', ns: 'ns', B: 'decbytes', '/s': 'cps', 'B/s': 'Bps' };
@@ -28,8 +29,8 @@ const quoted = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 // command asks the same with logstore's own command line.
 export function command(query: string, range: Range): string {
   const last = /^now-(\d+[smhd])$/.exec(range.from);
-  const { start, end } = resolveRange(range);
-  const time = last && range.to === 'now' ? `-since=${last[1]}` : `-from=${new Date(start).toISOString()} -to=${new Date(end).toISOString()}`;
+  const { start, end } = exactRange(range);
+  const time = last && range.to === 'now' ? `-since=${last[1]}` : `-from=${rfc3339(start)} -to=${rfc3339(end)}`;
   return `logstore ${isSearch(query) ? 'search' : 'query'} -addr=${location.origin}${location.pathname.replace(/\/ui\/.*$/, '')}${tenant.get() && ` -org-id=${quoted(tenant.get())}`} ${time} ${query.startsWith('-') ? '-- ' : ''}${quoted(query)}`;
 }
 

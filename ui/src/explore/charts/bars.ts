@@ -1,13 +1,15 @@
 // What the histogram shows: how many lines of each level there are in each step of a range.
 import { json, ns, type Series } from '../../api';
+import { nanosecond } from '../../instants';
 import { levelOfLabels, levels, type Level } from '../../level';
 import { addFirst, selectorOf } from '../../logql';
 import { accessParser } from '../fields/access';
+import { whole, type Times } from '../table/groups';
 
-// Bar counts the lines in [start, end), in milliseconds. Bars begin at multiples of the step; the first and the last
+// Bar counts the lines from start to end, in milliseconds. Bars begin at multiples of the step; the first and the last
 // one end with the range, so that all bars together have just the lines that the query finds. requests says that all lines without a level are
-// requests of access logs.
-export interface Bar { start: number; end: number; counts: Partial<Record<Level, number>>; serverErrors?: number; requests?: boolean }
+// requests of access logs. lines is the range of a query for just the lines of the bar.
+export interface Bar { start: number; end: number; lines?: Times; counts: Partial<Record<Level, number>>; serverErrors?: number; requests?: boolean }
 
 export const sum = (counts: Bar['counts']) => Object.values(counts).reduce((a, b) => a + b, 0);
 
@@ -39,32 +41,34 @@ export const levelName = (level: Level, bars: Bar[]) => (level !== 'unknown' ? l
 export const hasServerErrors = (bars?: Bar[] | null) => !!bars?.some((bar) => bar.serverErrors);
 
 async function countLevels(log: string, by: string, start: number, end: number, step: number, tags: string, signal: AbortSignal): Promise<Bar[]> {
-  const first = Math.min(end, Math.ceil(start / step) * step), last = Math.max(first, Math.floor(end / step) * step);
-  const bars = new Map<number, Bar>();
-  const bar = (from: number, to: number) => { if (to > from) bars.set(to, { start: from, end: to, counts: {} }); };
-  bar(start, first);
-  for (let t = first; t < last; t += step) bar(t, t + step);
-  bar(last, end);
+  // A line exactly between two bars counts for the earlier one, as in any range of LogQL. Skip indexes round timestamps up,
+  // so only then can the store count without reading the lines.
+  const bars: Bar[] = [];
+  for (let from = start; from < end;) {
+    const cut = (Math.floor(from / step) + 1) * step, to = cut < Math.floor(end) ? cut + nanosecond : end;
+    bars.push({ start: Math.floor(from), end: Math.floor(to), lines: { start: from, end: to }, counts: {} });
+    from = to;
+  }
 
-  // A range of LogQL leaves its first instant out and has its last one, a query for lines has it the other way round.
-  // An offset by the smallest time there is makes them equal.
-  const query = (ms: number) => `sum by (${by}) (count_over_time(${log} | drop __error__, __error_details__ [${ms}ms] offset 1ns))`;
-  const one = (from: number, to: number) => (to > from ? json<Answer>('/loki/api/v1/query', { query: query(to - from), time: ns(to) }, signal, tags) : null);
+  const query = (range: string) => `sum by (${by}) (count_over_time(${log} | drop __error__, __error_details__ ${range}))`;
+  const one = ({ lines }: Bar) => json<Answer>('/loki/api/v1/query', { query: query(whole(lines!)), time: ns(lines!.end) }, signal, tags);
+  const inner = bars.slice(1, -1);
   const answers = await Promise.all([
-    one(start, first),
-    last > first ? json<Answer>('/loki/api/v1/query_range', { query: query(step), start: ns(first + step), end: ns(last), step: step / 1e3 }, signal, tags) : null,
-    one(last, end),
+    one(bars[0]),
+    inner.length ? json<Answer>('/loki/api/v1/query_range', { query: query(`[${step}ms]`), start: ns(inner[0].end), end: ns(inner.at(-1)!.end), step: step / 1e3 }, signal, tags) : null,
+    bars.length > 1 ? one(bars.at(-1)!) : null,
   ]);
+  const byEnd = new Map(bars.map((bar) => [bar.end, bar]));
   let requests = true;
   for (const { metric, values, value } of answers.flatMap((a) => a?.data.result ?? [])) {
     const level = (metric.__level__ as Level) ?? levelOfLabels(metric);
     requests &&= level !== 'unknown' || !!metric.__status__;
     for (const [t, n] of values ?? [value!]) {
-      const bar = bars.get(Math.round(t * 1e3));
+      const bar = byEnd.get(Math.round(t * 1e3));
       if (!bar) continue;
       bar.counts[level] = (bar.counts[level] ?? 0) + Number(n);
       if (Number(metric.__status__) >= 500) bar.serverErrors = (bar.serverErrors ?? 0) + Number(n);
     }
   }
-  return [...bars.values()].map((bar) => ({ ...bar, requests }));
+  return bars.map((bar) => ({ ...bar, requests }));
 }

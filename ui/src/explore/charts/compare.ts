@@ -10,10 +10,10 @@ import { allLevels } from '../fields/levels';
 
 const day = 86400e3;
 
-export const offsetOf = (versus: Asked['versus'], start: number, end: number) => (versus === 'yesterday' ? Math.ceil((end - start) / day) * day : end - start);
+export const offsetOf = (versus: Asked['versus'], start: number, end: number) => (versus === 'yesterday' ? Math.ceil(Math.round(end - start) / day) * day : Math.round(end - start));
 
 export const versusText = (versus: Asked['versus'], start: number, end: number) =>
-  (versus === 'yesterday' ? (end - start > day ? `${Math.ceil((end - start) / day)} days earlier` : 'Same time yesterday') : `Previous ${spanText(end - start)}`);
+  (versus === 'yesterday' ? (offsetOf(versus, start, end) > day ? `${offsetOf(versus, start, end) / day} days earlier` : 'Same time yesterday') : `Previous ${spanText(end - start)}`);
 
 // useBefore loads what the other time had, moved to where it is compared.
 export function useBefore(shown: Shown | null, versus: Asked['versus']): { bars: Bar[] | null; series: Series[] | null } {

@@ -79,7 +79,9 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
   const unit = [60e3, 10e3, 1e3, 100, 1].find((u) => u <= (3 * span) / width) ?? 1;
   const round = (ms: number) => Math.min(end, Math.max(start, Math.round(ms / unit) * unit));
   const barAt = (ms: number) => { const i = bars.findIndex((b) => ms < b.end); return i < 0 ? bars.length - 1 : i; };
-  const zoomBar = (i: number) => { if (bars[i]) zoom(bars[i].start, bars[i].end); };
+  // A time that begins or ends with a bar has just the lines that the bar has counted.
+  const zoomTo = (from: number, to: number) => zoom(bars.find((b) => b.start === from)?.lines?.start ?? from, bars.find((b) => b.end === to)?.lines?.end ?? to);
+  const zoomBar = (i: number) => { if (bars[i]) zoomTo(bars[i].start, bars[i].end); };
   const key = (e: KeyboardEvent) => {
     const moves: Record<string, number> = { ArrowLeft: Math.max(0, at - 1), ArrowRight: Math.min(bars.length - 1, at + 1), Home: 0, End: bars.length - 1 };
     if (e.key in moves) {
@@ -147,7 +149,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
       {menu && chosen.current && (
         <Menu close={() => { setMenu(false); setDrag(null); }} menu={{
           anchor: chosen.current, title: `${during(a, b)}, ${count(inside)} ${inside === 1 ? 'line' : 'lines'}`, choices: [
-            { text: 'Zoom', icon: 'zoom-in', note: '↵', act: () => zoom(a, b) },
+            { text: 'Zoom', icon: 'zoom-in', note: '↵', act: () => zoomTo(a, b) },
             { text: 'What changed?', icon: 'git-compare-arrows', note: `compared with ${beforeText(b - a)}`, act: () => changed(a, b) },
             ...(compared ? [{ text: 'Compare with this range', icon: 'clock' as const, note: 'use as the baseline', act: () => openChanged({ ...compared, otherFrom: a, otherTo: b }) }] : []),
           ],

@@ -6,6 +6,7 @@ import { local, niceStep, nsToMs } from '../../time';
 import { count } from '../../units';
 import { rise } from '../charts/rise';
 import { useLoad } from '../load';
+import { whole } from '../table/groups';
 import { likeQuery } from './like';
 
 const day = 86400e3;
@@ -16,16 +17,16 @@ async function loadLikeness(query: string, anyError: string, start: number, end:
   const step = niceStep(end - start, 72);
   const oneLine = async (from: number, to: number, direction: string) =>
     (await queryRange({ query, start: from, end: to, limit: 1, direction }, 'Source=ui', signal)).entries.at(0);
-  const counted = (ms: number, lines = query) => `sum(count_over_time(${lines} [${ms}ms] offset 1ns))`;
+  const counted = (to: number, lines = query) => `sum(count_over_time(${lines} ${whole({ start, end: to })}))`;
   type Answer = { data: { result: (Series & { value?: [number, string] })[] } };
   const ask = (path: string, params: Record<string, string | number>) =>
     json<Answer>(`/loki/api/v1/${path}`, params, signal, 'Source=ui').then((answer) => answer.data.result[0]);
   const [steps, total, oldest, earlier, wider] = await Promise.all([
-    ask('query_range', { query: counted(step), start: ns(start + step), end: ns(end + step), step: step / 1e3 }),
-    ask('query', { query: counted(end - start), time: ns(end) }),
+    ask('query_range', { query: counted(start + step), start: ns(start + step), end: ns(end + step), step: step / 1e3 }),
+    ask('query', { query: counted(end), time: ns(end) }),
     oneLine(start, end, 'forward'),
     oneLine(start - day, start, 'backward'),
-    anyError === query ? undefined : ask('query', { query: counted(end - start, anyError), time: ns(end) }),
+    anyError === query ? undefined : ask('query', { query: counted(end, anyError), time: ns(end) }),
   ]);
   const course = new Array<number>(Math.ceil((end - start) / step)).fill(0);
   for (const [t, lines] of steps?.values ?? []) {

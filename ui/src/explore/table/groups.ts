@@ -1,5 +1,6 @@
 // Counts and other numbers of a whole time range, for each combination of the values of some fields.
 import { json, type Labels, ns } from '../../api';
+import { lengthOf } from '../../instants';
 import { withoutErrors } from '../fields/catalogue';
 
 export interface Times {
@@ -9,7 +10,7 @@ export interface Times {
 
 // whole is the range that has just the lines of a log query. A range of LogQL lacks its first instant and has its last
 // one, and a log query has it the other way round. An offset of a nanosecond makes them equal.
-export const whole = ({ start, end }: Times) => `[${Math.round(end - start)}ms] offset 1ns`;
+export const whole = ({ start, end }: Times) => `[${lengthOf(start, end)}] offset 1ns`;
 
 export const groupingBy = (names: string[]) => `by (${names.join(', ')})`;
 
