@@ -32,7 +32,7 @@ type wordReaders struct {
 
 // planWords decides what the query asks of vocabularies. They rule out blocks for any query with a line filter. For a
 // metric query they also yield the column of the line filters, and those of the words of a search. A log query reads
-// each block with a match anyway.
+// each block with a match anyway, so it takes the columns of words only beside those of fields.
 func (p *Planner) planWords() {
 	if p.needs.Pipeline == nil {
 		return
@@ -41,11 +41,12 @@ func (p *Planner) planWords() {
 		p.wordParts = skipindex.Vocabulary
 	}
 	c := p.needs.Columns
-	if p.needs.Detail != Samples || c == nil || c.partsBesideFilters == 0 {
+	counts := p.needs.Detail == Samples
+	if c == nil || c.partsBesideFilters == 0 || !counts && p.fields == 0 {
 		return
 	}
 
-	p.countsWords = p.words != nil && p.words.Exact
+	p.countsWords = counts && p.words != nil && p.words.Exact
 	if (p.countsWords || !c.lacksFilters) && !searchedWordsSwitch.Off() {
 		for i := range c.Columns {
 			if test := c.Columns[i].SearchedWords(); test != nil {
