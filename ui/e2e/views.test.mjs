@@ -4,3 +4,4 @@ import './views/saved.mjs';
 import './views/room.mjs';
 import './views/nearest.mjs';
 import './views/scope.mjs';
+import './views/alert.mjs';

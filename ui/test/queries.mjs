@@ -76,5 +76,5 @@ test('when an alert would have fired', () => {
   assert.deepEqual(minutes(values, { when: 'above', threshold: 9 }, 0), []);
   assert.deepEqual(minutes(values, { when: 'below', threshold: 5 }, 0), ['0-0', '4-4', '6-6']);
   const absent = [1, 2, 3, 10, 20, 21].map((minute) => [minute * 60, '1']);
-  assert.deepEqual(minutes(absent, { when: 'none' }, 1), ['2-3', '21-21']);
+  assert.deepEqual(minutes(absent, { when: 'any' }, 1), ['2-3', '21-21']);
 });

@@ -19,6 +19,7 @@ import {
   compares,
   countsAsZero,
   defaultSummary,
+  drawn,
   fromStored,
   groupsOf,
   missesSingleLine,
@@ -78,7 +79,7 @@ function usePreview(input: Input, stored: string | undefined, start: number, end
           : isMetric(logql)
             ? numberOf(logql)
             : withGroups(withWindow(numberOf(logql), window), by);
-        const params = { query: watched(next), start: ns(start), end: ns(end), step: step / 1e3 };
+        const params = { query: watched(drawn(next)), start: ns(start), end: ns(end), step: step / 1e3 };
         const answer = await json<{ data: { result: Series[] } }>(
           '/loki/api/v1/query_range',
           params,

@@ -5,7 +5,7 @@ import { Icon } from '../icons/icon';
 import { Axis } from '../parts';
 import { clockText, spanText } from '../span';
 import { union } from './export';
-import { compares, durationMs, firings, type Rule, thresholdUnit } from './rule';
+import { compares, drawn, durationMs, firings, type Rule, thresholdUnit } from './rule';
 import './alerttrial.css';
 
 type Interval = [from: number, to: number];
@@ -39,7 +39,8 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
   const few = series.toSorted((a, b) => order * (peakOf(b) - peakOf(a))).slice(0, mostDrawn);
   const limit = compares(rule.when) ? rule.threshold : 0;
   const most = axisTop(Math.max(limit * 1.25, ...few.map(peakOf)));
-  const text = (value: number) => written(value, unitOf(rule.query));
+  const { query } = drawn(rule);
+  const text = (value: number) => written(value, unitOf(query));
   const x = (ms: number) => Math.round((1000 * (ms - start)) / (end - start));
   const y = (value: number) => (100 - (100 * Math.max(0, value || 0)) / most).toFixed(1);
   // With round ends, a segment of no length shows a lone value as a dot.
@@ -69,7 +70,7 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
         {few.map((s, i) => (
           <li key={i} title={nameOf(s)}>
             <i style={{ background: colour(i) }} />
-            <span class="cut">{nameOf(s) || thresholdUnit(rule.query) || 'value'}</span>
+            <span class="cut">{nameOf(s) || thresholdUnit(query) || 'value'}</span>
           </li>
         ))}
         {series.length > few.length && <li>{series.length - few.length} more not drawn</li>}
@@ -93,7 +94,7 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
 export function Trial(props: Props) {
   const { rule, series, start, end, step } = props;
   const fired = series
-    .map((s) => ({ name: nameOf(s), at: firings(s.values, rule, durationMs(rule.wait), step) }))
+    .map((s) => ({ name: nameOf(s), at: firings(s.values, drawn(rule), durationMs(rule.wait), step) }))
     .filter(({ at }) => at.length > 0);
   const times = union(fired.flatMap(({ at }) => at));
   const [first] = times;

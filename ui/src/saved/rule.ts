@@ -28,11 +28,21 @@ const isBinary = (query: string) => parse(query).topNode.firstChild?.firstChild?
 export const countsAsZero = (query: string) =>
   countsLines(query) && /^sum\s*\(/.test(query) && !isBinary(query) && !/\)\s*(by|without)\s*\(/.test(query);
 
+// linesIn returns the lines of a query with their window.
+const linesIn = (query: string) => `${logPart(query)} [${windowOf(query) || '5m'}]`;
+
 // watched returns the numbers that a rule compares with its threshold.
 export function watched({ query, when }: Pick<Rule, 'query' | 'when'>): string {
-  if (when === 'none') return `absent_over_time(${logPart(query)} [${windowOf(query) || '5m'}])`;
+  if (when === 'none') return `absent_over_time(${linesIn(query)})`;
   return when === 'below' && countsAsZero(query) ? `${query} or vector(0)` : query;
 }
+
+// drawn returns the rule that a preview shows. The value of absent_over_time is 1 where there are no lines, which a
+// chart would show as their number. A count below 1 fires at the same times.
+export const drawn = <R extends Pick<Rule, 'query' | 'when'>>(rule: R): R =>
+  rule.when === 'none'
+    ? { ...rule, query: `sum(count_over_time(${linesIn(rule.query)}))`, when: 'below', threshold: 1 }
+    : rule;
 
 // compares tells whether a condition has a threshold.
 export const compares = (when: Condition) => when === 'above' || when === 'below';
