@@ -45,9 +45,10 @@ const Metric = later(() => import('./charts/metric').then((m) => m.Metric));
 const ChangedTab = later(() => import('../changed/changed').then((m) => m.ChangedTab));
 
 // summary says how much was found, and of how much.
-function summary({ answer, left, skipped, took }: Shown, total: number): string {
+function summary({ answer, left, skipped, took }: Shown, total: number) {
   const n = answer.entries.length, cut = left || skipped;
-  return `${count(n)} ${cut && total > n ? `of ${count(total)} ` : cut && !total ? 'or more ' : ''}${n === 1 ? 'line' : 'lines'} in ${seconds(took / 1e3)}`;
+  const found = `${count(n)} ${cut && total > n ? `of ${count(total)} ` : cut && !total ? 'or more ' : ''}${n === 1 ? 'line' : 'lines'}`;
+  return <>{found}<span class="spare"> in {seconds(took / 1e3)}</span></>;
 }
 
 const limits = [100, 500, 1000, 5000];
@@ -82,19 +83,19 @@ export function Results(props: Props) {
     <>
       {bars?.length && (total || was.bars || kept) ? <Histogram bars={bars} was={was.bars} kept={kept} adds={adds} pick={pick} zoom={zoom} changed={props.changed} compared={props.compared} compare={compare} /> : bars === undefined && <Counting />}
       {shown.counts.error && <Notice kind="odd">{bars ? 'The requests in access logs' : 'The lines'} could not be counted: {shown.counts.error}</Notice>}
-      <div class="tools">
+      <div class="tools views">
         <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => (t === 'changed' ? compareTimes() : to({ tab: t }, !props.compared))}>{text}</button>)}</div>
         <button class="b quiet narrow" onClick={props.fields}><Icon name="list-filter" />Fields</button>
         <span class="grow" />
         {stale ? <span class="quiet summary">Results of the previous query</span> : current === 'changed' || current === 'table' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : top ? <span class="quiet summary">{bars && `${count(total)} ${total === 1 ? 'line' : 'lines'}`}</span> : <button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{summary(shown, total)}</button>}
-        {current === 'lines' && <>
+        {current === 'lines' && (
           <span class="opts">
             {!top && <button class="b quiet" title="Reverse the order" onClick={() => to({ direction: direction === 'backward' ? 'forward' : 'backward' })}>{direction === 'backward' ? 'Newest first' : 'Oldest first'}</button>}
             {(top || numbers.length > 0) && <FieldPick icon="arrow-down-wide-narrow" label="Sort by" text={top && `Highest ${sorted?.title ?? top} first`} fields={numbers} none="Time" pick={(f) => showLargest(f?.id ?? '')} />}
-            <button class="b quiet" aria-pressed={settings.wrap} onClick={() => change({ wrap: !settings.wrap })}><Icon name="text-wrap" />Wrap</button>
+            <button class="b quiet" title="Wrap long lines" aria-pressed={settings.wrap} onClick={() => change({ wrap: !settings.wrap })}><Icon name="text-wrap" /><span class="spare">Wrap</span></button>
+            <Save what={`all ${total ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />
           </span>
-          <Save what={`all ${total ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />
-        </>}
+        )}
       </div>
       {current === 'lines' && shown.skipped && <Notice kind="odd" act={() => to({ marked: '' })} label={`Show the ${newest}`}>Showing the lines around the marked line, not the {newest} lines of the time range.</Notice>}
       {current === 'lines' && lost && <Notice kind="odd">The linked line is not in the results. It may have been deleted, or it may belong to another tenant.</Notice>}
