@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { click, find, nano, open, push, shot } from '../browser.mjs';
-import { button, noon, page } from './store.mjs';
+import { button, hour, noon, page } from './store.mjs';
 
 const form = page.locator('.sidepanel');
 
@@ -25,5 +25,16 @@ test('the preview of "Has no lines" draws the lines, and fires where they end', 
     assert.deepEqual([heights[0], heights.at(-1)], [100, 0]);
     assert.deepEqual(await form.locator('.trial .values span').allTextContents(), ['20', '10', '0']);
     assert.deepEqual(await form.locator('.trial li').allTextContents(), ['lines in 5m', 'firing']);
+  }
+});
+
+test('the query bar offers sharing and alerts in words', async () => {
+  for (const query of ['service:orders', 'sum(rate({service_name="orders"} [5m]))']) {
+    await open(page, find(query, hour));
+    await page.locator('.summary').waitFor();
+    await button('Save or share').getByText('Save or share').waitFor();
+    await shot(page, query.startsWith('sum') ? 'bar-chart' : 'bar-lines');
+    await button('Alert').click();
+    assert.equal(await form.locator('textarea').inputValue(), query);
   }
 });

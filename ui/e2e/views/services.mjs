@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { click, nano, open, store } from '../browser.mjs';
+import { click, nano, open, shot, store } from '../browser.mjs';
 import { button, hour, noon, page, showing } from './store.mjs';
+
+test('the first page names each column once, and says how to save a query', async () => {
+  await open(page, `services?${new URLSearchParams(hour)}`);
+  await showing('.svc', ['orders']);
+  await shot(page, 'first-page');
+  const heads = await page.locator('.overview th button').allTextContents();
+  assert.deepEqual(heads, [...new Set(heads)]);
+  assert.match(await page.getByText('No saved queries yet.').textContent(), /Run a query.*“Save or share”/);
+});
 
 test('300 services are filtered and sorted, and the address keeps both', async () => {
   const streams = Array.from({ length: 299 }, (_, i) => ({

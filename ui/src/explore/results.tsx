@@ -7,7 +7,6 @@ import { levels, type Level } from '../level';
 import { addFirst, logPart } from '../logql';
 import { later } from '../later';
 import { Notice } from '../parts';
-import { openAlert } from '../saved/openalert';
 import { copy } from '../saved/copy';
 import { grafanaPanel } from '../saved/export';
 import type { Settings } from '../store';
@@ -63,7 +62,7 @@ export function Results(props: Props) {
   const compare = <Compare versus={versus} {...shown} to={to} />;
   const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
   if (shown.answer.kind === 'series') {
-    return shown.answer.series.length ? <Metric shown={shown} fields={catalogue.fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<><button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button><button class="b quiet" title="Create an alert rule from this query" onClick={() => openAlert({ query: shown.asked, range: asked.range })}><Icon name="bell-plus" />Alert</button></>} panel={() => copy(grafanaPanel(shown.asked, ''))} />
+    return shown.answer.series.length ? <Metric shown={shown} fields={catalogue.fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, ''))} />
       : empty;
   }
   const { entries } = shown.answer, { kept, adds, only } = legendOf(shown, hasServerErrors(bars)), all = bars ? totals(bars) : {};

@@ -60,12 +60,12 @@ export function Services({ seen, range, zoom }: Props) {
             {head('service', 'Service', '')}
             {axis('extra')}
             {head('rate', 'Rate', 'num', 'Average rate of lines')}
-            {head('growth', 'Change', 'num change extra', 'Change of the rate')}
+            {head('growth', 'Rate change', 'num change extra', 'Change of the rate')}
             {axis('')}
             {head('errors', 'Errors', 'num')}
             {head(
               'rise',
-              'Change',
+              'Error change',
               'num change extra',
               'Rising errors first, then slow and silent services, then by the share of errors',
             )}

@@ -28,7 +28,9 @@ export function SavedList({ listClass, opened }: { listClass: string; opened?: (
           {problem}
         </p>
       ))}
-      {all.length === 0 && <p class="none quiet">No saved queries yet. Use the star in the query bar to save one.</p>}
+      {all.length === 0 && (
+        <p class="none quiet">No saved queries yet. Run a query, then choose the star, “Save or share”.</p>
+      )}
       <ul class={listClass}>
         {all.map((saved) => (
           <li key={`${saved.team} ${saved.name}`}>

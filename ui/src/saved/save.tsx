@@ -24,7 +24,7 @@ export function SaveButton({ query, logql, range, settings }: Props) {
   const known = [...useTeamQueries(false).queries, ...useSaved()].find((s) => s.query === query);
   return (
     <>
-      <button type="button" ref={button} class={`b quiet icon star${known ? ' on' : ''}`} disabled={!query.trim()} aria-haspopup="dialog" aria-expanded={open} aria-label="Save or share" title="Save or share this query" onClick={() => setOpen(true)}><Icon name="star" /></button>
+      <button type="button" ref={button} class={`b quiet star${known ? ' on' : ''}`} disabled={!query.trim()} aria-haspopup="dialog" aria-expanded={open} aria-label="Save or share" title="Save or share this query" onClick={() => setOpen(true)}><Icon name="star" /><span class="offer">Save or share</span></button>
       {open && <SaveMenu query={query} logql={logql} range={range} settings={settings} known={known?.name} anchor={button.current!} close={() => { setOpen(false); button.current?.focus(); }} />}
     </>
   );

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { Icon } from '../../icons/icon';
+import { openAlert } from '../../saved/openalert';
 import { SaveButton } from '../../saved/save';
 import type { Settings } from '../../store';
 import { resolveRange } from '../../time';
@@ -34,6 +35,7 @@ export function QueryBar({ asked: { query, range, turn }, logql, fault, blank, l
         <Editor value={query} turn={String(turn)} onChange={typed} onRun={() => run()} scope={() => resolveRange(range)} fault={fault} />
         <span class="tools">
           <SaveButton query={query} logql={logql} range={range} settings={settings} />
+          <button type="button" class="b quiet" disabled={!logql} aria-label="Alert" title="Create an alert rule from this query" onClick={() => openAlert({ query, range })}><Icon name="bell-plus" /><span class="offer">Alert</span></button>
           <button type="button" class="b quiet icon" aria-label="Saved and recent queries" aria-expanded={recent} title="Saved and recent queries" onClick={() => setRecent(true)}><Icon name="rotate-ccw-clock" /></button>
           <button type="button" class="b quiet icon" aria-label="Query help" aria-expanded={helps} title="Query help and keyboard shortcuts (?)" onClick={help}><Icon name="book-open" /></button>
         </span>
