@@ -26,7 +26,7 @@ func terminalOutput(t *testing.T, args ...string) string {
 	require.NoError(t, err)
 
 	cmd := exec.CommandContext(t.Context(), harness.Binary(t), args...)
-	cmd.Stdout, cmd.Env = terminal, append(os.Environ(), "PAGER=", "NO_COLOR=1")
+	cmd.Stdout, cmd.Env = terminal, append(os.Environ(), "PAGER=", "NO_COLOR=1", "COLUMNS=")
 	require.NoError(t, cmd.Start())
 	require.NoError(t, terminal.Close())
 	out, _ := io.ReadAll(screen) // A terminal that is closed ends with an error.

@@ -74,13 +74,16 @@ The argument is a search, the name of a service, or a log query. Without it all 
 				io.Notef("%s compared", english.Plural(int(read), "line"))
 			}
 			if len(list) == 0 && !l.json {
+				if read > 0 && io.OnTerminal() {
+					fmt.Fprintln(io.Stdout, "Nothing has changed beyond the normal variation.")
+				}
 				return l.check(false)
 			}
 			defer l.noteLimit(io, len(list), limit, "differences")
 			if l.json {
 				return cmp.Or(io.JSON(emptyNotNull(list)), l.check(len(list) > 0))
 			}
-			return cmp.Or(io.Table(changeTable(list)...), l.check(true))
+			return cmp.Or(writeChanges(io, changeTable(list), io.Columns()), l.check(true))
 		}),
 	}
 }
@@ -123,6 +126,34 @@ func changeTable(list []client.Change) [][]string {
 		listed[first.Service] = true
 	}
 	return rows
+}
+
+// writeChanges writes the rows of changeTable. If they are wider than the terminal, the description of each difference
+// moves below its other cells, and is wrapped. columns is 0 for a pipe or a file, which get one line for each row.
+func writeChanges(io *cli.IO, rows [][]string, columns int) error {
+	const what, indent = 2, "    "
+	aligned := func(rows [][]string) []string {
+		var text strings.Builder
+		_ = (&cli.IO{Stdout: &text}).Table(rows...) // A Builder cannot fail.
+		return strings.Split(text.String(), "\n")[:len(rows)]
+	}
+	isWide := func(line string) bool { return len(cli.Wrap(line, "", columns)) > 1 }
+	if columns == 0 || !slices.ContainsFunc(aligned(rows), isWide) {
+		return io.Table(rows...)
+	}
+	var heads [][]string
+	for _, row := range rows {
+		heads = append(heads, slices.Concat(row[:what], row[what+1:]))
+	}
+	var lines []string
+	for i, head := range aligned(heads) {
+		lines = append(lines, cli.Wrap(strings.TrimRight(head, " "), indent, columns)...)
+		if i > 0 {
+			lines = append(lines, cli.Wrap(indent+strings.TrimSpace(cli.OneLine(rows[i][what])), indent, columns)...)
+		}
+	}
+	_, err := fmt.Fprintln(io.Stdout, strings.Join(lines, "\n"))
+	return err
 }
 
 // nanosText formats a time that is given in nanoseconds. It returns "" for any other text.

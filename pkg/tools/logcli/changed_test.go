@@ -2,10 +2,12 @@ package logcli
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
 
@@ -39,4 +41,26 @@ func TestChangeTable(t *testing.T) {
 	}
 	want := [][]string{{"pay", "failed"}, {"", "  just before, in cron: export"}, {"pay", "slow"}, {"web", "retry"}}
 	require.Equal(t, want, got)
+}
+
+func TestChangesFitTheTerminal(t *testing.T) {
+	rows := [][]string{
+		{"since", "service", "what", "now", "before"},
+		{"08:00:00", "pay", "error cannot charge the card, because the bank is closed", "12 lines", "new"},
+	}
+	written := func(columns int) string {
+		var out strings.Builder
+		require.NoError(t, writeChanges(&cli.IO{Stdout: &out}, rows, columns))
+		return out.String()
+	}
+	const table = "" +
+		"since     service  what                                                      now       before\n" +
+		"08:00:00  pay      error cannot charge the card, because the bank is closed  12 lines  new\n"
+	require.Equal(t, table, written(0))
+	require.Equal(t, table, written(93))
+	require.Equal(t, ""+
+		"since     service  now       before\n"+
+		"08:00:00  pay      12 lines  new\n"+
+		"    error cannot charge the card,\n"+
+		"    because the bank is closed\n", written(40))
 }
