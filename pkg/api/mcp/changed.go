@@ -198,7 +198,11 @@ func (c *call) changeRow(r *logdiff.Row, what string) string {
 	if len(r.With) > 0 {
 		row += "; with " + valuesText(r.With, width)
 	}
-	row += c.out.logQLLine(r.LogQL)
+	query := r.LogQL
+	if r.Tail != nil {
+		query = r.Tail.LogQL // The 95th percentile need not show a tail.
+	}
+	row += c.out.logQLLine(query)
 	if r.AlsoCount > 0 {
 		slices.SortStableFunc(r.Also, func(a, b logdiff.Related) int {
 			return cmp.Compare(ofChange(b).urgency, ofChange(a).urgency)
@@ -242,8 +246,13 @@ func subjectOf(r *logdiff.Row, width int) string {
 func numbersOf(r *logdiff.Row) string {
 	if r.Kind == "number" {
 		number := func(v float64) string { return numberText(v) + printable(r.Unit) }
-		return fmt.Sprintf("p95 %s, was %s; median %s, was %s", number(r.Now), number(r.Other), number(r.Median),
+		text := fmt.Sprintf("p95 %s, was %s; median %s, was %s", number(r.Now), number(r.Other), number(r.Median),
 			number(r.OtherMedian))
+		if tail := r.Tail; tail != nil {
+			return fmt.Sprintf("%s above %s, was %d, typically %s; overall %s", count(tail.Lines, "line"),
+				number(tail.Above), tail.OtherLines, number(tail.Median), text)
+		}
+		return text
 	}
 	if r.OtherLevel != "" {
 		return count(r.Lines, "line") + ", was at level " + word(r.OtherLevel)

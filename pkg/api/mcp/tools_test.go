@@ -90,6 +90,20 @@ func TestBurstWithANewNameIsNotUrgent(t *testing.T) {
 	require.Less(t, ofChange(logdiff.Related{Level: "error", Change: "similar"}).urgency, serious)
 }
 
+func TestChangedTellsOfASlowTail(t *testing.T) {
+	s := newStore(t)
+	for i := range 720 {
+		took := 20 + i%31
+		if i >= 360 && i%12 == 2 {
+			took = 2000
+		}
+		s.add(service("web"), float64(10*i-3595), "info", fmt.Sprintf("msg=served customer=c%d took=%dms", i%12, took))
+	}
+	text := s.text("changed", nil)
+	require.Regexp(t, `higher: took; 30 lines above [\d.]+s, was 0, typically 2s; .* with .*customer=.?c2`, text)
+	require.Regexp(t, `\| took > [\d.]+s `, text)
+}
+
 func TestPatterns(t *testing.T) {
 	s := newShop(t)
 	lines := s.call("patterns", args{"query": "-service:edge"})

@@ -11,8 +11,8 @@
 //     traces.go). Each line gets one pattern, and a value for each field. Only the texts of a few examples are kept.
 //  3. Test (statistic.go). A feature has changed only if both its rate and its share changed. The test is a G-test that
 //     is scaled by the dispersion within the other time range (quasi-likelihood), because lines come in bursts.
-//  4. Report (findings.go, values.go, numbers.go, volume.go, outage.go). A change that another row explains gets no row
-//     of its own. Each row has a query that finds its lines (query.go).
+//  4. Report (findings.go, values.go, numbers.go, tail.go, volume.go, outage.go). A change that another row explains
+//     gets no row of its own. Each row has a query that finds its lines (query.go).
 //  5. Rank (score.go, blame.go). Each service gets a score, from the surprise of its rows and from the errors of other
 //     services that it explains. Events just before the first rows are listed with them (examples.go).
 //     The order is a hint, and names no cause. A limit cuts harmless rows before errors (limit.go).

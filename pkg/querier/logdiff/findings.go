@@ -162,7 +162,9 @@ func (t *table) isExplained(r *Row) bool {
 
 // common returns the fields that nearly all lines of a row have, and less than half of the others.
 func (t *table) common(s *service, r *Row) []string {
-	const most = 3
+	if r.tail != nil {
+		return t.sharedBy(r)
+	}
 	counts := map[*feature]int64{}
 	var all int64
 	for _, i := range r.found {
@@ -186,7 +188,7 @@ func (t *table) common(s *service, r *Row) []string {
 		}
 	}
 	slices.Sort(out)
-	return append(r.With, out[:min(most, len(out))]...)
+	return append(r.With, out[:min(maxWith, len(out))]...)
 }
 
 func isLevel(name string) bool {

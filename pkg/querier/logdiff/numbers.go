@@ -107,7 +107,7 @@ func (t *table) numberRows(s *service) []*Row {
 			}
 			if r := t.compareNumbers(s, q.samples, factor, q.unit == ""); r != nil {
 				r.Name, r.Value, r.Unit = q.name(), p.message.Message(), q.unit
-				r.LogQL = numberQuery(s, withStage(t.patternQuery(s, p), q.stages()), "value", q.unit)
+				r.setNumberQueries(s, withStage(t.patternQuery(s, p), q.stages()), "value", q.unit)
 				out = append(out, r)
 			}
 		}
@@ -136,7 +136,7 @@ func (t *table) fieldRow(s *service, f *field) *Row {
 	if f.part() == logline.Duration {
 		r.Unit = unitSeconds
 	}
-	r.LogQL = numberQuery(s, withStage(t.selected(s), f.extraction()), f.name, f.unit)
+	r.setNumberQueries(s, withStage(t.selected(s), f.extraction()), f.name, f.unit)
 	return r
 }
 
@@ -176,8 +176,9 @@ func (t *table) evenly(samples []sample) ([]sample, int64) {
 }
 
 // compareNumbers returns a row if the distribution of numbers changed by more than chance explains, by twice as much as
-// between the halves of the other time range, and its 95th percentile or its median by a factor. If varying is set, the
-// numbers of the other time range must not be nearly constant, as identifiers are.
+// between the halves of the other time range, and its 95th percentile or its median by a factor. Otherwise it returns
+// a row if a tail came or went. If varying is set, the numbers of the other time range must not be nearly constant, as
+// identifiers are.
 func (t *table) compareNumbers(s *service, samples []sample, factor float64, varying bool) *Row {
 	if len(samples) < 2*minSamples {
 		return nil
@@ -210,32 +211,39 @@ func (t *table) compareNumbers(s *service, samples []sample, factor float64, var
 	// Where the halves differ by chance alone, a few numbers must not hide a clear change.
 	luck := 0.5 * math.Sqrt(float64(len(other))/float64(max(1, len(first)*len(second))))
 	constant := varying && len(slices.Compact(slices.Clone(other))) < minLines
-	if distance < chance || distance < 2*(usual-luck) || constant {
+	moved, tail := distance >= chance && distance >= 2*(usual-luck), t.findTail(samples, weight, now, other)
+	if !moved && tail == nil || constant {
 		return nil
 	}
 	r := t.row(s, nil, &tally{now: int64(len(now)) * weight, other: int64(len(other)) * weight})
 	r.Now, r.Other = quantile(now, 0.95), quantile(other, 0.95)
 	r.Median, r.OtherMedian = quantile(now, 0.5), quantile(other, 0.5)
+	r.score, r.distance = standardErrors*distance/chance, distance
 	var higher bool
 	switch {
-	case differBy(r.Now, r.Other, factor):
+	case moved && differBy(r.Now, r.Other, factor):
 		if higher = r.Now > r.Other; higher { // The lines of the row are those beyond nearly all earlier ones.
 			at = max(at, min(quantile(other, 0.99), (r.Now+r.Other)/2))
 		}
-	case distance >= 0.5 && differBy(r.Median, r.OtherMedian, max(2, factor)):
+	case moved && distance >= 0.5 && differBy(r.Median, r.OtherMedian, max(2, factor)):
 		higher = r.Median > r.OtherMedian
+	case tail != nil:
+		r.Tail, r.score, higher, at = tail, tail.score, tail.now, tail.Above
 	default:
 		return nil
+	}
+	// If many other numbers moved, the highest ones are merely those that were high before.
+	if r.Tail != nil || tail != nil && tail.now == higher && 2*tail.share > distance {
+		r.tail = tail
 	}
 	r.Kind, r.Change, r.Course = kindNumber, changeLower, heights(course[:])
 	if higher {
 		r.Change = changeHigher
 	}
 	r.Spread, r.OtherSpread = histograms(now, other)
-	r.score, r.distance = standardErrors*distance/chance, distance
 	var beyond tally
 	for _, one := range samples {
-		if l := &t.lines[one.line]; (one.value > at) == higher {
+		if l := &t.lines[one.line]; (one.value > at) == (higher || r.Tail != nil) {
 			beyond.add(l)
 			r.found = append(r.found, one.line)
 		}

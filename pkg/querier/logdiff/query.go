@@ -61,9 +61,13 @@ func (t *table) valueQuery(s *service, v *feature) string {
 	return fmt.Sprintf("%s | %s=%q", query, v.field.name, v.value)
 }
 
-// numberQuery returns the query of the 95th percentile of the label name, which the query extracts. A unit is written
-// in the label's values.
-func numberQuery(s *service, query, name, unit string) string {
+// setNumberQueries gives a row the query of the 95th percentile of the label name, which the query extracts, and the
+// query of the lines of its tail. A unit is written in the label's values.
+func (r *Row) setNumberQueries(s *service, query, name, unit string) {
+	if r.Tail != nil {
+		bound := strconv.FormatFloat(r.Tail.Above, 'f', -1, 64)
+		r.Tail.LogQL = fmt.Sprintf(`%s | %s > %s%s | __error__=""`, query, name, bound, unit)
+	}
 	switch unit {
 	case unitSeconds:
 		name = "duration(" + name + ")"
@@ -71,7 +75,7 @@ func numberQuery(s *service, query, name, unit string) string {
 		name = "bytes(" + name + ")"
 	}
 	const format = `quantile_over_time(0.95, %s | unwrap %s | __error__="" [$__auto]) by (%s)`
-	return fmt.Sprintf(format, query, name, s.label)
+	r.LogQL = fmt.Sprintf(format, query, name, s.label)
 }
 
 // expressionOf returns a pattern as a regular expression, with an expression for its wildcards.

@@ -24,6 +24,9 @@ const (
 // maxAlso limits Row.Also.
 const maxAlso = 10
 
+// maxWith limits the common fields in Row.With.
+const maxWith = 3
+
 // Row is a difference between the two time ranges.
 type Row struct {
 	Kind    string `json:"kind"`
@@ -46,6 +49,8 @@ type Row struct {
 	// Median and OtherMedian are the medians of numbers.
 	Median      float64 `json:"median,omitempty"`
 	OtherMedian float64 `json:"other_median,omitempty"`
+	// Tail is set if only the highest numbers changed. The 95th percentiles may then be equal.
+	Tail *Tail `json:"tail,omitempty"`
 	// OtherLines is the number of lines in the other time range, and OtherLevel the level that the message had there.
 	OtherLines int64  `json:"other_lines"`
 	OtherLevel string `json:"other_level,omitempty"`
@@ -84,6 +89,8 @@ type Row struct {
 	ownShare float64
 	// distance is the Kolmogorov-Smirnov distance of the numbers in both time ranges.
 	distance float64
+	// tail is set if a tail accounts for the change of numbers, even if their distribution shows the change, too.
+	tail *Tail
 	// wrong is set if the lines are warnings or errors, and notice if they announce a version or a setting.
 	wrong  bool
 	notice bool

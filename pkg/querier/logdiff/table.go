@@ -192,9 +192,11 @@ func (t *table) note(s *service, key fieldKey, value string) {
 	}
 	index := int32(len(t.lines) - 1)
 	f.addText(value, index)
-	if f.many || len(value) > maxText {
+	if len(value) > maxText {
 		return
 	}
+	// A field with too many values goes on counting the known ones. Any frequent value is likely to be among them, and
+	// may be what the lines of a row have in common.
 	v := f.byValue[value]
 	if v == nil {
 		if f.many = len(f.values) == maxValues; f.many {

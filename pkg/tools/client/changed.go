@@ -32,6 +32,8 @@ type Change struct {
 	AlsoCount int `json:"also_count"`
 	LogQL     string
 
+	// Tail is set if only the highest numbers changed.
+	Tail *NumberTail `json:"tail,omitempty"`
 	// Until is the time at which a silent service went on writing, if it did.
 	Until string `json:"until,omitempty"`
 	// Events are the deployments, settings and jobs just before the change.
@@ -39,6 +41,14 @@ type Change struct {
 
 	// members are those of the row in the response.
 	members map[string]json.RawMessage
+}
+
+// NumberTail counts the numbers above a bound in both times. Median is their median in the time that has more of them.
+type NumberTail struct {
+	Above      float64 `json:"above"`
+	Lines      int64   `json:"lines"`
+	OtherLines int64   `json:"other_lines"`
+	Median     float64 `json:"median"`
 }
 
 // Event is a line that tells of a deployment, a setting or a job.

@@ -169,6 +169,13 @@ func nanosText(nanos, layout string) string {
 func changeRow(c client.Change) []string {
 	now, before := english.Plural(int(c.Lines), "line"), english.Plural(int(c.OtherLines), "line")
 	switch {
+	case c.Tail != nil:
+		now, before = english.Plural(int(c.Tail.Lines), "line"), english.Plural(int(c.Tail.OtherLines), "line")
+		if median := ", median " + quantity(c.Tail.Median, c.Unit); c.Change == "higher" {
+			now += median
+		} else {
+			before += median
+		}
 	case c.Kind == "number":
 		now, before = quantity(c.Now, c.Unit), quantity(c.Other, c.Unit)
 		if c.Median != c.OtherMedian {
@@ -201,10 +208,14 @@ func describeChange(c client.Change) string {
 		what = "all lines"
 	case c.Kind == "pattern":
 		what = c.Value
-	case c.Kind == "number" && c.Value != "":
-		what = c.Name + " (95th percentile) in " + c.Value
 	case c.Kind == "number":
 		what = c.Name + " (95th percentile)"
+		if c.Tail != nil {
+			what = c.Name + " above " + quantity(c.Tail.Above, c.Unit)
+		}
+		if c.Value != "" {
+			what += " in " + c.Value
+		}
 	}
 	if c.Level != "" && c.Level != "unknown" {
 		what = c.Level + " " + what

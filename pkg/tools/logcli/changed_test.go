@@ -28,6 +28,11 @@ func TestChangeRow(t *testing.T) {
 		"error job failed", "18 lines", "similar lines")
 	f(`{"kind":"number","name":"took","value":"took <_>","now":1.5,"other":0.0451,"unit":"s","with":["host=a"]}`,
 		"took (95th percentile) in took <_> (host=a)", "1.5s", "45.1ms")
+	f(`{"kind":"number","change":"higher","name":"took","unit":"s","with":["host=a"],`+
+		`"tail":{"above":0.12,"lines":30,"other_lines":1,"median":2.3}}`,
+		"took above 120ms (host=a)", "30 lines, median 2.3s", "1 line")
+	f(`{"kind":"number","change":"lower","name":"took","tail":{"above":120,"other_lines":30,"median":2300}}`,
+		"took above 120", "0 lines", "30 lines, median 2300")
 }
 
 func TestChangeTable(t *testing.T) {

@@ -28,6 +28,16 @@ test('rows come while the store reads, and stand under their service', async () 
   assert.deepEqual(await look(page, 'changed'), []);
 });
 
+test('a slow tail is counted, and leads to its lines', async () => {
+  const tail = { above: 0.12, lines: 30, other_lines: 0, median: 2.3, logql: '{service_name="auth"} | logfmt | took > 0.12s' };
+  said.lines = [{ ...rows(from)[1], unit: 's', tail }, { read: 720, of: 720, lines: 360 }];
+  await show();
+  await panel.getByText(/^All 360/).waitFor();
+  assert.match(await panel.locator('tbody tr').textContent(), /took above 120 mstypically 2\.3 s; with source=db.*30 lines0 lines$/);
+  await panel.getByText('above 120 ms').click();
+  await page.waitForURL((url) => new URLSearchParams(url.hash.split('?')[1]).get('q') === tail.logql);
+});
+
 test('a service unfolds its rows, and lines can be excluded', async () => {
   const one = { kind: 'value', name: 'status', level: 'error', now: 0.06, other: 0, lines: 40, since: String(BigInt(from) * 1000000n), course: [0, 1] };
   const row = (value) => ({ ...one, service: 'gateway', value, logql: `{service_name="gateway"} | json | status="${value}"` });

@@ -11,6 +11,8 @@ export interface Row {
   spread: number[]; otherSpread: number[];
   // with are fields that nearly all of these lines have in common, such as host=a.
   with: string[];
+  // tail is set if only the highest numbers changed. It counts the lines above a bound, and has their median and their query.
+  tail?: { above: number; lines: number; other_lines: number; median: number; logql: string };
   // title is a pattern with its exception or error.
   title?: string;
   // change is new, similar, level, gone, silent, more, less, higher or lower. whole says that the row is about all lines of a service.

@@ -32,16 +32,16 @@ const colour = (r: Row) => { const l = toLevel(r.level); return l === 'error' ||
 
 // What says what a row is about: a text with its places for values, or a field with its value.
 function What({ row }: { row: Row }) {
-  const { kind, name, value, level, whole, change, until } = row;
+  const { kind, name, value, level, whole, change, until, tail } = row;
   const notes = [
     change === 'level' && `level was ${row.other_level ?? 'different'}`, hasStopped(row) && row.lines > 0 && (until ? `resumed at ${clockText(instant(until))}` : 'stopped within this range'),
-    kind === 'number' && value && `in ${value.replaceAll('<_>', '…')}`, row.with.length > 0 && `with ${row.with.join(', ').replaceAll('<_>', '…')}`,
+    kind === 'number' && value && `in ${value.replaceAll('<_>', '…')}`, tail && `typically ${figure(row, tail.median)}`, row.with.length > 0 && `with ${row.with.join(', ').replaceAll('<_>', '…')}`,
   ].filter(Boolean);
   return (
     <>
       {whole ? <b>{change === 'silent' ? (value ? 'Stopped logging' : 'All services stopped logging') : `${change === 'more' ? 'More' : 'Fewer'} lines${value ? '' : ' in all services'}`}</b>
         : kind === 'pattern' ? <>{level && <b class={`lv ${toLevel(level)}`}>{level}</b>}<code><PatternText text={value} /></code></>
-          : kind === 'number' ? <><code>{name}</code> <span class="quiet">95th percentile</span></> : <code><var>{name}</var> <PatternText text={value} /></code>}
+          : kind === 'number' ? <><code>{name}</code> <span class="quiet">{tail ? `above ${figure(row, tail.above)}` : '95th percentile'}</span></> : <code><var>{name}</var> <PatternText text={value} /></code>}
       {notes.length > 0 && <span class="with">{notes.join('; ')}</span>}
     </>
   );
@@ -64,7 +64,7 @@ function Details({ row: { service, events, also = [], also_count: all = also.len
 
 // Figures compare the lines of both times. The other time's are scaled to the length of this time.
 function Figures({ row: r, scale }: { row: Row; scale: number }) {
-  if (r.kind === 'number') return <><td class="pairs"><Spreads row={r} /></td><td class="num">{figure(r, r.now)}</td><td class="num">{figure(r, r.other)}</td></>;
+  if (r.kind === 'number') return <><td class="pairs"><Spreads row={r} /></td><td class="num">{r.tail ? linesText(r.tail.lines) : figure(r, r.now)}</td><td class="num">{r.tail ? linesText(Math.round(r.tail.other_lines * scale)) : figure(r, r.other)}</td></>;
   const expected = r.otherLines * scale, most = Math.max(r.lines, expected, 1e-9), equal = Math.abs(scale - 1) < 0.01;
   const shares = `${percent(r.now)} of the lines now, ${percent(r.other)} before`;
   return (
@@ -129,10 +129,10 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
               <td class="service"><span class={i ? 'unseen' : ''}>{r.service}</span></td>
               <td class="since">{r.since ? clockText(r.since, r.since % 60e3 !== 0) : ''}</td>
               <td class="what">
-                <button type="button" title={r.logql} onClick={() => find(r.logql)}><What row={r} /></button>
+                <button type="button" title={(r.tail ?? r).logql} onClick={() => find((r.tail ?? r).logql)}><What row={r} /></button>
                 <Details row={r} find={find} />
                 {i === mostFolded - 1 && all.length > mostFolded && <button type="button" class="others" aria-expanded={!!open[r.service]} onClick={() => setOpen({ ...open, [r.service]: !open[r.service] })}>{open[r.service] ? 'Show less' : `Show ${all.length - mostFolded} more in ${r.service}`}</button>}
-                {logPart(r.logql) && (r.kind !== 'number' || isMetric(r.logql)) && <span class="acts">{without(asked.query, r) && <button type="button" class="b tiny quiet" aria-label="Exclude these lines" title="Compare again without these lines" onClick={() => again(without(asked.query, r))}><Icon name="equal-not" /></button>}<button type="button" class="b tiny quiet" aria-label="Show as chart" title="Show as chart" onClick={() => find(r.kind === 'number' ? r.logql : `sum(count_over_time(${logPart(r.logql)} [$__auto]))`)}><Icon name="chart-column" /></button></span>}
+                {logPart(r.logql) && (r.kind !== 'number' || isMetric(r.logql)) && <span class="acts">{without(asked.query, r) && <button type="button" class="b tiny quiet" aria-label="Exclude these lines" title="Compare again without these lines" onClick={() => again(without(asked.query, r))}><Icon name="equal-not" /></button>}<button type="button" class="b tiny quiet" aria-label="Show as chart" title="Show as chart" onClick={() => find(r.kind === 'number' && !r.tail ? r.logql : `sum(count_over_time(${logPart((r.tail ?? r).logql)} [$__auto]))`)}><Icon name="chart-column" /></button></span>}
               </td>
               <td class="course"><Spark values={r.course} kind={colour(r)} label="over time" /></td>
               <Figures row={r} scale={scale} />
