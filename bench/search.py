@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Compares searches with hand-written LogQL on the recorded logs, and times the first page.
+"""Compares searches with hand-written LogQL on the recorded logs, and times the screens of the web page.
 
-    search.py BINARY LOGS DIRECTORY
+    search.py BINARY LOGS DIRECTORY [WORD FIELD]
+
+WORD is a frequent word and FIELD a field, for logs other than the recorded ones. With them only the page is timed.
 
 DIRECTORY gets the store's data, and is filled only if it is new. Each figure is the CPU time of the store for the first
 query of a new process, as the median of alternating runs. Of several LogQL queries the fastest counts.
@@ -17,6 +19,8 @@ import sys
 import time
 import urllib.parse
 import urllib.request
+
+import page_requests
 
 RUNS = 7
 SPAN = 12 * 3600
@@ -107,9 +111,33 @@ def medians(measure, texts, runs):
     return [[statistics.median(figure) for figure in zip(*results)] for results in zip(*rounds)]
 
 
-def main(binary, logs, directory):
+def time_screens(binary, directory, end, word, field):
+    """Prints the CPU time of all requests of each screen, in a new process."""
+    start_ms, end_ms = (end - SPAN) * 1000, end * 1000
+    screens = {"Services": page_requests.services((start_ms + end_ms) // 2, end_ms, 300_000)}
+    for search in "*", word, "status>=500":  # A range that ends now has no round bounds.
+        screens[search] = page_requests.explore(search, ["status", field], start_ms + 7123, end_ms - 1234, 600_000)
+
+    def measure(screen):
+        with store(binary, directory) as cpu:
+            times = [cpu()]
+            for request in screens[screen]:
+                get(request.path, **request.params)
+                times.append(cpu())
+        return [after - before for before, after in zip(times, times[1:])]
+
+    print("| screen | requests | CPU ms | the dearest | CPU ms |")
+    for (screen, requests), costs in zip(screens.items(), medians(measure, screens, 3)):
+        dearest, request = max(zip(costs, requests), key=lambda pair: pair[0])
+        print(f"| {screen} | {len(requests)} | {sum(costs):.0f} | {request.name} | {dearest:.0f} |", flush=True)
+
+
+def main(binary, logs, directory, *page):
     end = fill(binary, sorted(glob.glob(logs + "/*.log")), directory,
                lambda name: {"service_name": re.sub(r"(-\d+)?\.log$", "", name), "filename": name})
+    time_screens(binary, directory, end, *(page or ("update", "verb")))
+    if page:
+        return
 
     def measure(text):
         """Returns the CPU time of a count, the count, and the bytes that the newest 100 lines read."""
@@ -126,14 +154,8 @@ def main(binary, logs, directory):
         print(f"| {name} | {own[1]:,} | {own[0]:.0f} | {best[0]:.0f} | {own[0] / best[0]:.2f} "
               f"| {own[2] / 1e6:.1f} | {best[2] / 1e6:.1f} |", flush=True)
 
-    with store(binary, directory) as cpu:
-        for part in ("counts", "latency"):
-            before = cpu()
-            get("/logstore/api/v1/services", only=part, step=300, start=end - SPAN // 2, end=end)
-            print(f"first page, {part}: {cpu() - before:.0f} ms")
-
 
 if __name__ == "__main__":
-    if len(sys.argv) != 4:
+    if len(sys.argv) not in (4, 6):
         sys.exit(__doc__)
-    main(*map(os.path.abspath, sys.argv[1:]))
+    main(*map(os.path.abspath, sys.argv[1:4]), *sys.argv[4:])

@@ -22,6 +22,7 @@ import dashboard_lines
 import dashboard_queries
 import export
 import live
+import page_requests
 import weeks
 from pods import ALL, SHOP, encode_entry, encode_streams, label_text, rng
 from processes import Run, new_run
@@ -193,9 +194,9 @@ def recent_load(run: Run, args: argparse.Namespace) -> None:
     measure(store, "recent", "chunk-totals head-filters head-columns resident-blocks", questions)
 
 
-def dashboards_load(run: Run, args: argparse.Namespace) -> None:
-    """The flushed lines of dashboards.py."""
-    store, end = Switchable(run, args), int(time.time()) // 60 * 60
+def with_dashboard_lines(run: Run, args: argparse.Namespace, settings: Config | None = None) -> tuple[Switchable, int]:
+    """Returns a store that has flushed the lines of dashboards.py, and the second at which they end."""
+    store, end = Switchable(run, args, settings=settings), int(time.time()) // 60 * 60
     store.start()
     for first, services in dashboard_lines.pushes(end, 30):
         for name, write, instances in services:
@@ -204,12 +205,45 @@ def dashboards_load(run: Run, args: argparse.Namespace) -> None:
                 (label_text({"service_name": name, "instance": f"{name}-{n}"}),
                  [encode_entry((ts, write(ts))) for ts in times[n::instances]]) for n in range(instances)))
     store.flush()
+    return store, end
+
+
+def dashboards_load(run: Run, args: argparse.Namespace) -> None:
+    """The panels of dashboards.py."""
+    store, end = with_dashboard_lines(run, args)
     shapes = dashboard_queries.shapes() + [shape for shape, _ in dashboard_queries.own_pairs(0)]
     panels = [Question(s.name, s.kind.replace("total", "number"), s.seconds, s.logql, "", s.step * (s.kind == "graph"))
               for s in shapes]
     switches = ("unique-label tallies format-guards format-columns colour-scanner named-labels sliding-quantiles "
                 "early-refusal")
     measure(store, "dashboards", switches, store.questions(panels, end))
+
+
+def page_load(run: Run, args: argparse.Namespace) -> None:
+    """The counts of the web page at its first load, over the lines of dashboards.py and over many slow streams."""
+    def questions(search: str, start_ms: int, end_ms: int) -> Questions:
+        def ask(request: page_requests.Request) -> Response:
+            response = store.call(request.path, **request.params)
+            return lambda: json.loads(response)["data"]["result"]
+
+        counts = page_requests.histogram(search, start_ms, end_ms, 60_000)
+        counts += page_requests.field_list(search, ["tenant", "route"], start_ms, end_ms)
+        return {f"{search}: {request.name}": functools.partial(ask, request) for request in counts}
+
+    # On-demand columns would answer all but the first rounds.
+    store, end = with_dashboard_lines(run, args, {"logstore": {"columns": {"disk_size": 0, "cache_size": "1KB"}}})
+    hours = (end - 7200) * 1000 + 7123, end * 1000 - 1234
+    searches = questions("*", *hours) | questions("mozilla", *hours) | questions("status>=500", *hours)
+    measure(store, "page", "searched-words key-filters key-text", searches)
+
+    start = end - 5 * 3600
+    for pod in range(args.pods or 2000):
+        times = sorted(rng.sample(range(start * SECOND, (start + 7200) * SECOND), 100 * args.scale))
+        entries = [encode_entry((ts, dashboard_lines.service(ts))) for ts in times]
+        store.push(encode_streams([(label_text({"service_name": "jobs", "pod": str(pod)}), entries)]))
+    store.flush()
+    hour = (start + 1800) * 1000 + 7123
+    measure(store, "page, slow streams", "rounded-times", questions("*", hour, hour + 3600_000))
 
 
 def export_load(run: Run, args: argparse.Namespace) -> None:
@@ -242,6 +276,7 @@ LOADS = {
     "cluster": cluster_load,
     "recent": recent_load,
     "dashboards": dashboards_load,
+    "page": page_load,
     "export": export_load,
     "weeks": weeks_load,
 }
