@@ -27,6 +27,7 @@ type storedEntry struct {
 	line      string
 	members   struct {
 		StructuredMetadata map[string]string
+		Parsed             map[string]string
 		Request            object
 		Meaning            object
 	}
@@ -69,10 +70,18 @@ func (st *store) foundAsErrors(t *testing.T) map[*entry]bool {
 	return found
 }
 
+// comparedLabel receives the value that a search such as duration>1s compares.
+const comparedLabel = "compared_duration"
+
 // readMeanings takes the readings that the web page gets from the store.
 func (st *store) readMeanings(t *testing.T, s *section, foundAsError map[*entry]bool) {
 	entries := st.query(t, fmt.Sprintf("{service_name=%q}", s.service))
 	require.Len(t, entries, len(s.entries), s.service)
+	compared := map[string]string{}
+	for _, stored := range st.query(t, fmt.Sprintf("{service_name=%q} | label_format %s=`{{field \"duration\"}}`",
+		s.service, comparedLabel)) {
+		compared[stored.timestamp] = stored.members.Parsed[comparedLabel]
+	}
 	for _, stored := range entries {
 		e := st.entryAt(t, stored.timestamp)
 		e.line = stored.line
@@ -100,6 +109,7 @@ func (st *store) readMeanings(t *testing.T, s *section, foundAsError map[*entry]
 		add("request", take(meaning, "request"))
 		add("searchable", stored.members.Request)
 		add("duration", take(meaning, "duration"))
+		add("compared", compared[stored.timestamp])
 		add("trace", take(meaning, "trace"))
 		for _, name := range slices.Sorted(maps.Keys(meaning)) {
 			add(name, meaning[name])
