@@ -37,7 +37,7 @@ func (e *extent) hasVersion() bool { return e.local != 0 || e.shared != 0 }
 const maxExtents = 16
 
 // extentsVersion is the first byte of encoded extents. It also changes when the same lines give other results.
-const extentsVersion = 5
+const extentsVersion = 6
 
 // appendExtents encodes extents; empty ones of log queries have no series.
 func appendExtents(b []byte, list []extent) []byte {

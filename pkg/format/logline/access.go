@@ -208,6 +208,13 @@ func (a *Request) readDuration(b []byte, i int, seconds bool) {
 			n += 1 + digitsAt(field, n+1)
 		}
 		unit := unitOf(field[n:])
+		if next := at(field, n); n > 0 && (next == 'm' || next == 'h') && isDigit(at(field, n+1)) {
+			// Go writes a minute and more as 1m2.5s.
+			if d, err := time.ParseDuration(string(field)); err == nil {
+				a.Duration, a.HasDuration = d, true
+				return
+			}
+		}
 		if n == len(field) {
 			next, _ := nextField(b, i)
 			if unit = unitOf(bytes.TrimRight(next, "),")); unit == 0 && fraction && seconds {

@@ -9,6 +9,7 @@
 //	does it report a crash?        IsCrash, ReportLineOf
 //	is it a part of a trace?       IsFrame, IsCause
 //	which request has the line?    Reader.Request, RequestFields
+//	how long did its work take?    Latency
 //	what does a name measure?      IsLatencyName, UnitOfName, BytesOfName
 //
 // # Headers

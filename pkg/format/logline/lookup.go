@@ -14,6 +14,10 @@ func (r *Reader) Lookup(line []byte, name string, yield func(*Field) bool) {
 		return
 	}
 
+	if part == Duration {
+		r.lookupDuration(line, yield)
+		return
+	}
 	if FormatOf(line) == Text {
 		if !r.yieldPart(line, part, yield) {
 			r.Values(line, name, yield)
@@ -35,19 +39,10 @@ func (r *Reader) Lookup(line []byte, name string, yield func(*Field) bool) {
 // HiddenBy reports whether a field with the name of the part and this value takes the place of the part.
 func (p Part) HiddenBy(value []byte) bool { return p != Status || isNumber(value) }
 
-// AppendValue is Append with the unit of a duration.
-func (a *Request) AppendValue(dst []byte, p Part) []byte {
-	dst = a.Append(dst, p)
-	if p == Duration && a.HasDuration {
-		dst = append(dst, 's')
-	}
-	return dst
-}
-
 // yieldPart reports whether the line has a request with the part.
 func (r *Reader) yieldPart(line []byte, part Part, yield func(*Field) bool) bool {
 	request, _ := r.Request(line, part)
-	r.part = request.AppendValue(r.part[:0], part)
+	r.part = request.Append(r.part[:0], part)
 	if len(r.part) == 0 {
 		return false
 	}

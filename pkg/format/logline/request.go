@@ -26,6 +26,9 @@ type Request struct {
 	UserAgent []byte
 	// InText is set if the parts have no names of their own in the line.
 	InText bool
+
+	// latency is the best duration among the fields, with or without a unit.
+	latency Latency
 }
 
 // Part is a part of a request.

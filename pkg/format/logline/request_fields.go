@@ -1,7 +1,5 @@
 package logline
 
-import "time"
-
 // partEndings has the endings of the names under which loggers write each part of a request. Case and separators do not
 // count, so "statuscode" is also http.response.status_code and res.statusCode.
 var partEndings = [Parts][]string{
@@ -107,15 +105,9 @@ func isOwnStatus(name []byte) bool {
 
 func (r *RequestFields) addDetail(name, value []byte) Part {
 	a := &r.found
-	if r.Last >= Duration && (!a.HasDuration || r.Pathless) && isDigit(at(value, 0)) && IsLatencyName(name) {
-		d, hasUnit := durationOf(name, value)
-		if hasUnit && r.take(Duration, name) {
-			a.Duration, a.HasDuration = d, true
-			return Duration
-		}
-		if !a.HasDuration {
-			return Duration
-		}
+	if r.Last >= Duration && a.latency.Add(name, value, false) {
+		a.Duration, a.HasDuration = a.latency.Length, a.latency.HasUnit
+		return Duration
 	}
 
 	for p := Client; p <= r.Last && p < Parts; p++ {
@@ -127,16 +119,6 @@ func (r *RequestFields) addDetail(name, value []byte) Part {
 	return NoPart
 }
 
-// durationOf reads a value that has a unit of time, or whose name has one.
-func durationOf(name, value []byte) (time.Duration, bool) {
-	text := string(value)
-	if unit := UnitOfName(name); unit != 0 && isDigit(value[len(value)-1]) {
-		text += unit.String()[len("1"):]
-	}
-	d, err := time.ParseDuration(text)
-	return d, err == nil && text != "0"
-}
-
 // settled reports whether further fields would change nothing.
 func (r *RequestFields) settled() bool {
 	pathIsKnown := r.ranks[Path] == exactName || (r.Last < Path && r.found.Path != nil)
@@ -145,6 +127,15 @@ func (r *RequestFields) settled() bool {
 
 // Partial returns the parts that were found, even if they make no request.
 func (r *RequestFields) Partial() Request { return r.found }
+
+// AppendValue appends the value that searches find under the name of the last part. A duration needs no request.
+func (r *RequestFields) AppendValue(dst []byte) []byte {
+	a, ok := r.Request()
+	if r.Last == Duration {
+		return r.found.latency.AppendValue(dst, ok)
+	}
+	return a.Append(dst, r.Last)
+}
 
 // Request returns the request, and reports whether the fields have one.
 func (r *RequestFields) Request() (Request, bool) {

@@ -22,7 +22,7 @@ var exactNames = [Parts][]string{
 	Status:    {"http_response_status_code", "http_status_code"},
 	Method:    {"http_request_method", "http_method"},
 	Path:      {"url_path", "http_target"},
-	Duration:  {"http_server_request_duration", "http_client_request_duration"},
+	Duration:  {ServedDuration, "http_client_request_duration"},
 	Client:    {"client_address", "http_client_ip"},
 	UserAgent: {"user_agent_original", "http_user_agent"},
 	Bytes:     {"http_response_body_size"},

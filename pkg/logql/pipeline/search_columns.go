@@ -78,8 +78,9 @@ type answer struct {
 	extracted bool
 }
 
-// searchSource is the source of all answers in the cache of columns.
-const searchSource = "search " + outlineVersion
+// searchSource is the source of all answers in the cache of columns. Its own number changes when a line gets another
+// answer, but keeps its outline.
+const searchSource = "search 2 " + outlineVersion
 
 // answerTo returns the column of a question, and adds it if it is new.
 func (c *Columnar) answerTo(q question) *answer {

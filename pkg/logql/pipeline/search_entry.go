@@ -116,8 +116,8 @@ func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bo
 			return present
 		}
 
-		request := MetadataRequest(e.s.meta, part)
-		e.scratch = request.AppendValue(e.scratch[:0], part)
+		fields := metadataFields(e.s.meta, part)
+		e.scratch = fields.AppendValue(e.scratch[:0])
 		value = text(e.scratch)
 	}
 
@@ -154,15 +154,20 @@ func MetadataRequest(meta []model.Pair, part logline.Part) logline.Request {
 	if len(meta) < 2 {
 		return logline.Request{}
 	}
+	fields := metadataFields(meta, part)
+	request, _ := fields.Request()
+	return request
+}
 
+// metadataFields returns what the structured metadata of an entry say about a request.
+func metadataFields(meta []model.Pair, part logline.Part) logline.RequestFields {
 	fields := logline.RequestFields{Last: part, Pathless: true}
 	for _, p := range meta {
 		if p.Value != "" && describesRequest(p.Name, part) {
 			fields.Add(raw(p.Name), raw(p.Value))
 		}
 	}
-	request, _ := fields.Request()
-	return request
+	return fields
 }
 
 // describesRequest reports whether MetadataRequest looks at the metadata of a name.

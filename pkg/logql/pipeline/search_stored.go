@@ -108,6 +108,8 @@ func storedAnswer(b *skipindex.Block, q question) (column []byte, ok bool) {
 		return nil, false
 	case parser == skipindex.JSON && mayBeInArray(b, label):
 		return nil, false
+	case q.name == logline.Duration.String() && mayHaveOtherDuration(b, parser):
+		return nil, false
 	case f.Values == 0:
 		return nil, !requestsHave(b, logline.PartNamed(q.name))
 	case label != q.name && spelledName(f.Path) != q.name:
@@ -120,6 +122,19 @@ func storedAnswer(b *skipindex.Block, q question) (column []byte, ok bool) {
 // have these lines read, so a column of the cache is the faster way.
 func requestsHave(b *skipindex.Block, part logline.Part) bool {
 	return part > logline.Status && outlineOf(b).requests
+}
+
+// mayHaveOtherDuration reports whether a line without a request may have its duration under another name. Lines with a
+// request are read anyway if they lack the field duration.
+func mayHaveOtherDuration(b *skipindex.Block, parser skipindex.Parser) (found bool) {
+	if o := outlineOf(b); o.column != nil && !o.others {
+		return false
+	}
+	listed := b.EachField(func(f *skipindex.Field) {
+		isOther := f.Parser == parser && f.Name != logline.Duration.String()
+		found = found || isOther && logline.MayGiveLatency(raw(f.Name))
+	})
+	return found || !listed || b.Coverage(parser) != skipindex.Complete
 }
 
 // spelledName returns the name that searches have for a path of a catalogue. Fields of logfmt have no path.

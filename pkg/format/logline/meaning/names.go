@@ -49,9 +49,6 @@ var conventions = map[string]naming{
 	"exception_type":       {role: roleErrorType, owner: "exception"},
 	"exception_stacktrace": {role: roleStack, owner: "exception"},
 	"trace_id":             {role: roleTraceID},
-
-	"http_server_request_duration": {role: roleDuration},
-	"http_client_request_duration": {role: roleDuration},
 }
 
 // messageNames are the names of messages, the best first.
@@ -115,12 +112,7 @@ func namingOf(name string) naming {
 	case requestIDName.MatchString(words):
 		return naming{role: roleRequestID}
 	case logline.IsLatencyName([]byte(name)):
-		// Further words name a part of the work, as in db_duration.
-		rank := len(list)
-		if logline.UnitOfName([]byte(name)) == 0 {
-			rank++
-		}
-		return naming{role: roleDuration, rank: rank}
+		return naming{role: roleDuration}
 	}
 	return errorNaming(words)
 }

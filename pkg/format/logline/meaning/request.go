@@ -1,9 +1,7 @@
 package meaning
 
 import (
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,8 +22,8 @@ type Request struct {
 	InText     bool
 	InMetadata bool
 
-	// duration is that of a request in the text.
-	duration Duration
+	// ofLine is the request of the line alone. Its text may have a duration.
+	ofLine logline.Request
 }
 
 // String returns the method, the path and the status.
@@ -44,9 +42,6 @@ func (e *Entry) Request() *Request {
 func requestOf(a *logline.Request) *Request {
 	r := &Request{Method: string(a.Method), Path: string(a.Path), InText: a.InText}
 	r.Status = string(a.Append(nil, logline.Status))
-	if a.InText && a.HasDuration {
-		r.duration = Duration{Value: a.Duration.String(), Length: a.Duration, HasUnit: true}
-	}
 	return r
 }
 
@@ -85,6 +80,7 @@ func (e *Entry) findRequest() *Request {
 		r = requestOf(&ofFields)
 	}
 
+	r.ofLine = logline.Request{Duration: ofLine.Duration, HasDuration: ofLine.HasDuration, InText: ofLine.InText}
 	for _, f := range taken {
 		if slices.Contains([]string{r.Method, r.Path, r.Status}, f.Value) && !slices.Contains(r.Fields, f.Name) {
 			r.Fields = append(r.Fields, f.Name)
@@ -99,46 +95,21 @@ type Duration struct {
 	// Name is that of the field, if there is one. Value is the duration as it is written there.
 	Name  string
 	Value string
-	// Length is known if the value, the name or a convention has a unit. Loggers of Go write a bare number for
-	// nanoseconds or seconds, and those of Node.js for milliseconds.
-	Length  time.Duration
-	HasUnit bool
+	logline.Latency
 }
 
-// Duration returns the duration of the request in the text, or else of the field with the best name.
-func (e *Entry) Duration() Duration {
-	if d := e.Request().duration; d.HasUnit {
-		return d
-	}
-	return durationOf(e.best(roleDuration, func(f Field) bool { return durationOf(f).Value != "" }))
-}
-
-func durationOf(f Field) Duration {
-	if f.Value == "" || f.Value[0] < '0' || f.Value[0] > '9' {
-		return Duration{}
-	}
-	d := Duration{Name: f.Name, Value: f.Value}
-	number, err := strconv.ParseFloat(f.Value, 64)
-	if err != nil {
-		if d.Length, err = time.ParseDuration(strings.ReplaceAll(f.Value, " ", "")); err != nil {
-			return Duration{}
+// Duration returns the duration in the text, or else that of the field with the best name.
+func (e *Entry) Duration() (d Duration) {
+	for _, f := range e.fields {
+		if d.Add(bytesOf(f.Name), bytesOf(f.Value), f.rank >= asidePenalty) {
+			d.Name, d.Value = f.Name, f.Value
 		}
-		d.HasUnit = true
-		return d
 	}
-
-	unit := UnitOf(f.Name, number)
-	if nanos := number * float64(unit); unit != 0 && nanos < math.MaxInt64 {
-		d.Length, d.HasUnit = time.Duration(math.Round(nanos)), true
+	if d.Complete(bytesOf(e.line), &e.Request().ofLine) {
+		d.Name, d.Value = "", d.Length.String()
 	}
 	return d
 }
 
 // UnitOf returns the unit of time that a name gives a number, or 0.
-func UnitOf(name string, number float64) time.Duration {
-	unit := logline.UnitOfName(bytesOf(name))
-	if conventions[name].role == roleDuration && number*unit.Seconds() > time.Hour.Seconds() {
-		return 0 // The logger has written a unit of its own, as slog does with nanoseconds.
-	}
-	return unit
-}
+func UnitOf(name string, number float64) time.Duration { return logline.UnitOf(bytesOf(name), number) }

@@ -125,6 +125,9 @@ func (r Random) Entries(n int, begin int64, span time.Duration) []Entry {
 				out[i].Metadata = append(out[i].Metadata, model.Pair{Name: name, Value: v})
 			}
 		}
+		if r.searches && i%11 == 1 && r.isTimed() {
+			r.addDuration(&out[i], plain)
+		}
 		if r.searches && i%3 == 0 {
 			out[i].Metadata = asArrays(out[i].Metadata)
 		}

@@ -3,6 +3,7 @@ package refeval
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/model"
@@ -34,6 +35,9 @@ func (r Random) searchTerm() string {
 		return "level" + r.of(":error", ":error", ":warn", ":info", ":(error OR warn)",
 			">=error", ">=error", ">warn", ">error", "<=warn", "<error", ":[info TO error}")
 	case 5:
+		if r.isTimed() && r.IntN(3) > 0 {
+			return "duration" + r.of(">1s", ">1s", "<=250ms", ">100", ":*", ":250", ":1.5s")
+		}
 		return r.of("n>5", "n<=1", "status:5xx", "took>1s", "user:*", "user:t*", "service:a")
 	default:
 		if value := r.value(name); value != "" && name != "level" {
@@ -41,6 +45,30 @@ func (r Random) searchTerm() string {
 		}
 	}
 	return "trace:t1"
+}
+
+// isTimed reports whether the lines have durations.
+func (r Random) isTimed() bool { return slices.Contains(r.names, "took") }
+
+// addDuration gives an entry a duration under another name than took, in a phrase, or in its metadata. A line of JSON
+// or logfmt keeps its format, so that its block may still have columns.
+func (r Random) addDuration(e *Entry, withoutMetadata bool) {
+	name := r.of("duration", "duration", "responseTime", "elapsed_ms", "db_duration", "max_duration")
+	value := r.of("12ms", "1.5s", "250", "2023", "2.5", "13000000")
+	switch kind := r.IntN(4); {
+	case kind == 0 && !withoutMetadata:
+		e.Metadata = append(e.Metadata, model.Pair{Name: name, Value: value})
+		slices.SortFunc(e.Metadata, func(a, b model.Pair) int { return strings.Compare(a.Name, b.Name) })
+	case strings.HasPrefix(e.Line, "{"):
+		e.Line = r.of(fmt.Sprintf(`{%q:%q}`, name, value), fmt.Sprintf(`{"meta":{%q:%q}}`, name, value),
+			fmt.Sprintf(`{"method":"GET","url":"/","status":200,%q:%q}`, name, value),
+			fmt.Sprintf(`{"a":[{%q:%q}]}`, name, value),
+			`{"error_severity":"LOG","message":"duration: 1801.7 ms"}`, `{"message":"duration: 1801.7 ms"}`)
+	case kind == 1 && !r.pure:
+		e.Line = r.of("LOG:  duration: 1801.7 ms  statement: SET duration=9", "Completed 200 OK in 12ms")
+	default:
+		e.Line = r.some(2, "method=GET path=/ status=200 ") + name + "=" + value
+	}
 }
 
 // copiedLevels has, for each usual value of the label level, one that a shipper has copied from a line.

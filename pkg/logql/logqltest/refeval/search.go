@@ -106,8 +106,7 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 		return true
 	})
 	if part := logline.PartNamed(name.Key); len(values) == 0 && part != logline.NoPart {
-		request := l.requestInMetadata(part)
-		return nonEmpty(string(request.AppendValue(nil, part)))
+		return nonEmpty(string(l.requestInMetadata(part).AppendValue(nil)))
 	}
 	return values
 }
@@ -133,13 +132,12 @@ func (l *Line) metadata(name string) string {
 	return ""
 }
 
-func (l *Line) requestInMetadata(part logline.Part) logline.Request {
-	fields := logline.RequestFields{Last: part, Pathless: true}
+func (l *Line) requestInMetadata(part logline.Part) *logline.RequestFields {
+	fields := &logline.RequestFields{Last: part, Pathless: true}
 	for _, pair := range l.entry.Metadata {
 		fields.Add([]byte(pair.Name), []byte(pair.Value))
 	}
-	request, _ := fields.Request()
-	return request
+	return fields
 }
 
 // levels returns the level of the entry. A response of 5xx is an error besides, and its level is never unknown.
@@ -150,7 +148,8 @@ func (l *Line) levels() []found {
 	level = logline.ReadStoredLevel([]byte(level)).Of([]byte(l.Text)).String()
 
 	inLine, _ := new(logline.Reader).Request([]byte(l.Text), logline.Status)
-	failed := cmp.Or(inLine.Status, l.requestInMetadata(logline.Status).Status)/100 == 5
+	inMetadata, _ := l.requestInMetadata(logline.Status).Request()
+	failed := cmp.Or(inLine.Status, inMetadata.Status)/100 == 5
 	switch {
 	case !failed || logline.LevelOfName([]byte(level)).IsError():
 		return nonEmpty(level)
