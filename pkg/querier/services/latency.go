@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/format/logline"
-	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
@@ -45,7 +44,7 @@ func unitOf(f engine.CatalogueField, value float64) string {
 	if f.Kind == skipindex.Duration || f.Source == sourceRequest {
 		return unitSymbols[time.Second]
 	}
-	return unitSymbols[meaning.UnitOf(f.Name, value)]
+	return unitSymbols[logline.UnitOf([]byte(f.Name), value)]
 }
 
 // The sources of fields that the catalogue lacks.
@@ -158,7 +157,7 @@ func (r *reader) lookUp(ctx context.Context, names []string, req engine.Request)
 	return res.Value, err
 }
 
-// pairsOf returns the fields of a service's newest lines that are plain text.
+// pairsOf returns the fields of a service's newest lines that are plain text, and the durations in phrases.
 func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueField, error) {
 	const newest = 100
 	req := engine.LogRequest{Direction: model.Backward, Limit: newest, Categorize: true}
@@ -183,30 +182,35 @@ func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueFi
 	}
 	for _, stream := range streams {
 		for i := range stream.Entries {
-			if line := []byte(stream.Entries[i].Line); logline.FormatOf(line) == logline.Text {
-				lineReader.Fields(line, add)
+			line := []byte(stream.Entries[i].Line)
+			var phrase logline.Latency
+			isText := logline.FormatOf(line) == logline.Text
+			lineReader.Fields(line, func(f *logline.Field) bool {
+				phrase.Add(f.Name, f.Value, f.Aside)
+				return !isText || add(f)
+			})
+			// A duration in a phrase has no field, but the name duration finds it.
+			if phrase.Complete(line, &logline.Request{}) {
+				add(&logline.Field{Name: []byte(logline.Duration.String()), Value: phrase.AppendValue(nil, false)})
 			}
 		}
 	}
 	return slices.Collect(maps.Values(fields)), err
 }
 
-// servedDuration is the name that the semantic conventions give the latency of a service. It outranks all others.
-const servedDuration = "http_server_request_duration"
-
 // latencyField chooses among the numbers that are named like a latency, or else among the values such as "12ms". It
-// takes the shortest name: duration_ms before db_duration_ms. A field with few values is rare or a setting, such as
-// spec_lease_duration_seconds, so it counts only with a short name and without a more varied rival.
+// takes the best name: duration_ms before db_duration_ms. A field with few values is rare or a setting, such as
+// spec_lease_duration_seconds, so it counts only with one further word at most, and without a more varied rival.
 func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) {
-	const fewValues, shortName, rarer = 6, 3, 10
+	const fewValues, rarer = 6, 10
 	var named, durations []engine.CatalogueField
 	for _, f := range fields {
 		varies := f.Values > fewValues
 		switch name := []byte(f.Name); {
 		case !f.Kind.IsNumber() || f.Kind == skipindex.ByteSize || logline.IsSettingName(name):
-		case f.Name == servedDuration:
+		case f.Name == logline.ServedDuration:
 			return f, true
-		case logline.IsLatencyName(name) && (varies || nameLength(f.Name) <= shortName):
+		case logline.IsLatencyName(name) && (varies || rankOf(f) < 2*logline.NamesPart):
 			named = append(named, f)
 		case f.Kind == skipindex.Duration && varies:
 			durations = append(durations, f)
@@ -222,16 +226,11 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 	most := slices.MaxFunc(named, func(a, b engine.CatalogueField) int { return a.Values - b.Values }).Values
 	named = slices.DeleteFunc(named, func(f engine.CatalogueField) bool { return f.Values*rarer < most })
 	return slices.MinFunc(named, func(a, b engine.CatalogueField) int {
-		return cmp.Or(nameLength(a.Name)-nameLength(b.Name), b.Values-a.Values, strings.Compare(a.Name, b.Name))
+		return cmp.Or(rankOf(a)-rankOf(b), b.Values-a.Values, strings.Compare(a.Name, b.Name))
 	}), true
 }
 
-// nameLength counts the words of a name, without the symbol of a unit.
-func nameLength(name string) (n int) {
-	for word := range logline.NameWords([]byte(name)) {
-		if !slices.Contains([]string{"s", "ms", "us", "ns"}, string(word)) {
-			n++
-		}
-	}
-	return n
+func rankOf(f engine.CatalogueField) int {
+	name := []byte(f.Name)
+	return logline.LatencyRank(name, f.Kind == skipindex.Duration || logline.UnitOfName(name) != 0)
 }
