@@ -34,6 +34,8 @@ type adviser struct {
 	lookups
 	out   *Translation
 	first firstLines
+	// checkedServices is set once the durations of each service are checked.
+	checkedServices bool
 }
 
 // Advise adds the notes and suggestions that depend on the lines of a time range. If the search finds nothing, a note

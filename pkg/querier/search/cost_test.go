@@ -31,6 +31,7 @@ func TestCountsReadNoLines(t *testing.T) {
 	for text, want := range map[string]int{
 		"user:u1": 120, "wait>7": 48, "user:u1 OR http.status:200": 240, "status:5xx": 240, "level:error": 240,
 		"service:text": 240, "env:json -user:u1": 180, "deadlock": 0, "reason:quota": 0,
+		"env:logfmt duration>1s": 0,
 	} {
 		query := s.translate(text).LogQL
 		require.Equal(t, want, s.count(query), text)

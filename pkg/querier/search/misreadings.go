@@ -117,6 +117,10 @@ func (c *check) run() {
 	found := len(c.first.lines) > 0
 	if c.test.Bounds != nil && isField(c.term) {
 		c.checkNumbers()
+		if c.term.Key == logline.Duration.String() && !c.checkedServices {
+			c.checkedServices = true
+			c.checkServices()
+		}
 	}
 
 	if found && c.optional && c.isSuspect(c.values()) && !c.finds(c.alone()) {
@@ -256,6 +260,9 @@ func (c *check) checkLooseMatch() {
 // maxLooseText keeps the lookup for a long value within the limits of a search.
 const maxLooseText = 256
 
+// takenAs is the note on a name whose bare numbers get a unit.
+const takenAs = "Values of %s without a unit are taken as %s."
+
 // checkNumbers says so if a comparison has to assume the unit of some numbers, or cannot read them.
 func (c *check) checkNumbers() {
 	assumed := map[searchexpr.Unit]string{}
@@ -279,7 +286,7 @@ func (c *check) checkNumbers() {
 		case typed == searchexpr.Plain && assumed[q.Unit] != "":
 			c.note("A number without a unit means %s for %s.", assumed[q.Unit], c.name())
 		case q.Unit == searchexpr.Plain && assumed[typed] != "":
-			c.note("Values of %s without a unit are taken as %s.", c.name(), assumed[typed])
+			c.note(takenAs, c.name(), assumed[typed])
 		}
 	}
 	if len(unread) > 0 {

@@ -1,0 +1,88 @@
+package search
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestSlowLinesOfEachFormat gives each format a service with one slow line among fast ones.
+func TestSlowLinesOfEachFormat(t *testing.T) {
+	const request = `"method":"GET","url":"/cart","status":200`
+	formats := map[string]string{
+		"pino":     `{` + request + `,"db_duration_ms":3,"responseTime":%d}`,
+		"winston":  `{"message":"HTTP GET /cart","meta":{` + request + `,"responseTime":%d}}`,
+		"traefik":  `{"DownstreamStatus":200,"Duration":%d000000,"RequestMethod":"GET","RequestPath":"/cart"}`,
+		"ecs":      `{"ecs.version":"1.2.0","event.duration":%d000000}`,
+		"echo":     `{` + request + `,"latency":%[1]d000000,"latency_human":"%[1]dms"}`,
+		"job":      `{"msg":"done","elapsed_ms":%d}`,
+		"logfmt":   `msg=done took=%dms`,
+		"text":     `INFO GET /cart 200 responseTime=%d`,
+		"rails":    `I, [2026-03-14T08:00:00.3 #7]  INFO -- : Completed 200 OK in %dms (Views: 0.5ms)`,
+		"postgres": `2026-03-14 08:00:00.243 UTC [7] LOG:  duration: %d.7 ms  statement: UPDATE t SET duration=9500`,
+		"csvlog":   `2026-03-14 08:00:00.243 UTC,"shop",7,LOG,00000,"duration: %d.7 ms  statement: SELECT 1",,,"psql"`,
+		"jsonlog":  `{"error_severity":"LOG","message":"duration: %d.7 ms  statement: SELECT 1"}`,
+		"metadata": "",
+	}
+	for storage, options := range storages {
+		s := newStore(t, options)
+		var want []int
+		for name, format := range formats {
+			for i, ms := range []int{20, 21, 1801, 22} {
+				if i == 2 {
+					want = append(want, int(s.entries))
+				}
+				if format == "" {
+					s.add(serviceStream(name), "done", "responseTime", fmt.Sprint(ms))
+				} else {
+					s.add(serviceStream(name), fmt.Sprintf(format, ms))
+				}
+			}
+		}
+		// The column of the field must not hide the other names in its block.
+		s.add(serviceStream("job"), `{"duration":"3ms"}`)
+		for _, line := range []string{
+			`{"video_duration":5400}`, `{"max_duration":"5s"}`, `{"request_time":1773756310}`, `{"latency":13000000}`,
+			`{"steps":[{"took":"5s"}]}`, `INFO lease duration: 15 s`, `INFO Sent 200 letters in 3s`,
+		} {
+			s.add(serviceStream("other"), line)
+		}
+
+		// Later rounds may be answered from the cache of columns.
+		for range 3 {
+			require.Equal(t, want, s.find(s.translate("duration>1s").LogQL), storage)
+		}
+		require.Equal(t, 3*len(formats)+1, s.count(s.translate("duration<1s").LogQL), storage)
+	}
+}
+
+func TestNotesNameOmittedServices(t *testing.T) {
+	s := newStore(t, inBucket)
+	for name, line := range map[string]string{
+		"caddy":   `{"request":{"method":"GET","uri":"/"},"status":200,"duration":2.023}`,
+		"slog":    `{"msg":"served","latency":2023000000}`,
+		"store":   `msg=saved db_duration=2s`,
+		"uvicorn": `INFO:     10.0.0.7:5123 - "GET /cart HTTP/1.1" 200 OK`,
+		"batch":   `finished the import in 2.5 seconds`,
+		"pino":    `{"responseTime":2023}`,
+		"mail":    `sent`,
+	} {
+		s.add(serviceStream(name), line)
+	}
+	// The newest lines of all are those of a service that needs no note.
+	for range 2 * sampleLines {
+		s.add(serviceStream("proxy"), `GET /cart 200 2.023`)
+	}
+
+	require.Equal(t, []string{
+		"Values of duration without a unit are taken as milliseconds.",
+		unitInDoubt + ": caddy (duration=2.023), slog (latency=2023000000).",
+		otherField + ": store (db_duration=2s).",
+		noDuration + ": batch, uvicorn.",
+	}, s.advise("duration>1s").Notes)
+	require.Empty(t, s.advise("service:proxy duration>1s").Notes)
+	require.Equal(t, "Values of duration without a unit are taken as milliseconds.",
+		strings.Join(s.advise("service:pino duration>1s").Notes, "\n"))
+}
