@@ -149,3 +149,32 @@ test('milliseconds with a fraction are drawn in no other unit', async () => {
     );
   }
 });
+
+test('a fraction that also fits as seconds is not drawn as milliseconds', async () => {
+  const { durationsOf } = await source('explore/trace/durations.ts');
+  const line = (who, at, value, seconds) => ({ who, at, duration: { field: 'took', value: String(value), seconds } });
+  for (const base of [0.0132, 0.4, 1.2005, 2.5, 9.1, 31.7, 150.2005]) {
+    for (const gap of [0.2, 1, 3, 7, 40]) {
+      const values = [base, base + gap / 500, base + gap / 200];
+      const calls = values.map((value, i) => line(`s${i}`, i * gap, value));
+      const early = { who: 's2', at: -gap };
+      for (const lines of [calls, calls.slice(1), [...calls, early], [...calls, line('s3', 2 * gap, 2)]]) {
+        const wrong = durationsOf(lines).filter((ms, i) => {
+          const value = Number(lines[i].duration?.value);
+          return value % 1 && ms >= 0 && ms !== value * 1e3;
+        });
+        assert.deepEqual(wrong, [], JSON.stringify(lines));
+      }
+    }
+  }
+  // As seconds, these calls would begin before their callers.
+  assert.deepEqual(durationsOf([line('api', 0, 58.33), line('proxy', 2, '62ms', 0.062)]), [58.33, 62]);
+  assert.deepEqual(durationsOf([line('db', 0, 40.5), line('api', 5, 650.25)]), [40.5, 650.25]);
+});
+
+test('a duration in a phrase has no field, and its service is timed all the same', () => {
+  const statement = entry('db', 1802, 'LOG:  duration: 1801 ms');
+  statement.meta = { meaning: { duration: { value: '1.801s', seconds: 1.801 } } };
+  const { parts } = partsOf([timed('api', 5001, 5000), statement]);
+  assert.deepEqual([...longest(parts).untimed], []);
+});

@@ -26,14 +26,14 @@ const longestBorrowed = 130 * second;
 const within = (factor: number, a: number, b: number) => a <= b * factor && b <= a * factor;
 const numberOf = (line: Timed) => Number(line.duration?.value);
 
-// waitedInMilliseconds tells whether a line's work closely surrounds the next longest, if both are in milliseconds. A
-// slow call and its callers end almost together, so only the difference of their numbers can be checked.
-function waitedInMilliseconds(line: Timed, lines: Timed[]): boolean {
+// waited tells whether a line's work closely surrounds the next longest, if both are in a unit. A slow call and its
+// callers end almost together, so only the difference of their numbers can be checked.
+function waited(line: Timed, unit: number, lines: Timed[]): boolean {
   const [inner] = lines
     .filter((other) => other.duration?.seconds === undefined && other.at <= line.at && numberOf(other) < numberOf(line))
     .sort((a, b) => numberOf(b) - numberOf(a));
   if (!inner) return false;
-  const longer = numberOf(line) - numberOf(inner);
+  const longer = (numberOf(line) - numberOf(inner)) * unit;
   const later = line.at - inner.at || millisecond; // Many clocks have whole milliseconds.
   return longer * slack >= later && longer <= later * sameMagnitude;
 }
@@ -56,7 +56,7 @@ function unitOf(line: Timed, lines: Timed[], took: number[]): number {
   const elapsed = line.at - start;
 
   const fits = (unit: number) => fitsCaller(line, unit, lines, starts);
-  if (fits(millisecond) && waitedInMilliseconds(line, lines)) return millisecond;
+  if (fits(millisecond) && waited(line, millisecond, lines)) return millisecond;
 
   // Work that began with the trace shows its unit. A small whole number would often do so by chance, and so would a
   // fraction as microseconds, which loggers write as whole numbers.
@@ -97,13 +97,34 @@ function mayBorrow(line: Timed, unit: number, lines: Timed[], took: number[]): b
   return !fits(millisecond);
 }
 
+const keyOf = (line: Timed) => `${line.who} ${line.duration?.field}`;
+
+// fittingAsSeconds returns the keys of the fields whose fractions may be seconds. largest has the largest line of each
+// field, in descending order, so that callers come first. All such fields are tried as seconds together: a caller that
+// is guessed to be in milliseconds would leave no room for the seconds of its calls.
+function fittingAsSeconds(largest: Timed[], lines: Timed[], took: number[], units: Map<string, number>): Set<string> {
+  const isFraction = (line: Timed) => /\.|e-/i.test(line.duration?.value ?? '');
+  const fractions = largest.filter((line) => lines.some((other) => keyOf(other) === keyOf(line) && isFraction(other)));
+  // Long work shows its seconds by the differences between the numbers of nested calls.
+  const nested = new Set(fractions.filter((line) => waited(line, second, lines)).map((line) => line.duration?.field));
+  const likely = fractions.filter((l) => numberOf(l) * second <= longestBorrowed || nested.has(l.duration?.field));
+  const keys = new Set(likely.map(keyOf));
+  for (const line of likely) {
+    const lengths = lines.map((other, i) => {
+      if (took[i] >= 0 || other === line) return took[i];
+      return numberOf(other) * (keys.has(keyOf(other)) ? second : (units.get(keyOf(other)) ?? Number.NaN));
+    });
+    if (!fitsCaller(line, second, lines, startsOf(lines, lengths))) keys.delete(keyOf(line));
+  }
+  return keys;
+}
+
 // durationsOf returns the milliseconds of each line, or NaN. A field has one unit throughout a service, which its
 // largest number decides. If services share the name of a field, one unit is tried for all of them. A service keeps
 // another unit only if its timestamps still show that unit beside the durations of the others.
 export function durationsOf(lines: Timed[]): number[] {
   const took = lines.map(({ duration }) => Math.round((duration?.seconds ?? Number.NaN) * 1e9) / 1e6);
   const unitless = lines.filter((line, i) => Number.isNaN(took[i]) && numberOf(line) >= 0);
-  const keyOf = (line: Timed) => `${line.who} ${line.duration?.field}`;
   const largest = new Map<string, Timed>();
   for (const line of unitless.sort((a, b) => numberOf(b) - numberOf(a))) {
     if (!largest.has(keyOf(line))) largest.set(keyOf(line), line);
@@ -129,6 +150,10 @@ export function durationsOf(lines: Timed[]): number[] {
     const isRival = own === second ? unit === millisecond : own === microsecond && borrowed === millisecond;
     const isAmbiguous = isRival && unitOf(line, lines, took) !== own;
     if (!isAmbiguous) units.set(key, own || borrowed);
+  }
+  // Loggers write both seconds and milliseconds with a fraction, and short gaps between lines fit either by chance.
+  for (const key of fittingAsSeconds([...largest.values()], lines, took, units)) {
+    if (units.get(key) !== second) units.delete(key);
   }
   return drawn();
 }

@@ -44,7 +44,7 @@ export function partsOf(entries: Entry[]): { parts: Part[]; span: number } {
 // waited for and that log no duration: the time may as well be theirs.
 interface Share { who: string; took: number; parts: Part[]; untimed: Set<string> }
 export function longest(parts: Part[]): Share | null {
-  const own = new Map<string, Share>(), timed = new Set(parts.filter((p) => p.by).map((p) => p.who));
+  const own = new Map<string, Share>(), timed = new Set(parts.filter((p) => p.by || p.took).map((p) => p.who));
   parts.forEach((p, i) => {
     if (!p.took) return;
     const end = p.began + p.took, sum: Share = own.get(p.who) ?? { who: p.who, took: 0, parts: [], untimed: new Set() };
