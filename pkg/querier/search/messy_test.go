@@ -126,6 +126,11 @@ func (e *messyEntry) values(name string, test searchexpr.Test) (out []string) {
 		out = append(out, choose(f.Object, "{}", string(f.Value)))
 		return true
 	})
+	if took := labels.FromStrings(e.metadata...).Get("took_ms"); name == "duration" && out == nil {
+		var latency logline.Latency
+		latency.Add([]byte("took_ms"), []byte(took), false)
+		out = append(out, string(latency.AppendValue(nil, false)))
+	}
 	return out
 }
 

@@ -81,6 +81,7 @@ func (s *shop) write(st *store) {
 		r.set("trace_id", trace)
 		r.set("user", user)
 		r.numbers["took"] = []int{millis}
+		r.numbers["duration"] = []int{millis}
 	default:
 		line, metadata = "handled", []string{"db_host", word + ".internal", "http_status", fmt.Sprint(status)}
 		r.texts = []string{strings.ToLower(metadata[1]), metadata[3]}
@@ -99,6 +100,7 @@ func (s *shop) jsonLine(r *record, word, user string, status, millis int) string
 	r.set("user", user)
 	r.set("http.status", status)
 	r.set("took_ms", millis)
+	r.numbers["duration"] = []int{millis}
 	if len(s.records) < 40 { // Only old lines have this field.
 		doc["err"] = map[string]any{"type": "UpstreamError"}
 		r.set("err.type", "UpstreamError")

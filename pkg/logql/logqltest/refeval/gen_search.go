@@ -16,7 +16,17 @@ func (r Random) WithSearches() Random {
 }
 
 // Search returns a stage with a search.
-func (r Random) Search() string { return "| __search__=~`? " + r.search(r.IntN(3)) + "`" }
+func (r Random) Search() string {
+	if r.isTimed() && r.IntN(3) == 0 {
+		// Among other terms, a duration would rarely decide about a line.
+		return "| __search__=~`? " + r.durationTerm() + "`"
+	}
+	return "| __search__=~`? " + r.search(r.IntN(3)) + "`"
+}
+
+func (r Random) durationTerm() string {
+	return "duration" + r.of(">1s", ">1s", "<=250ms", ">100", ":*", ":250", ":1.5s")
+}
 
 // search returns the text of a search with at most so many levels of operators.
 func (r Random) search(depth int) string {
@@ -36,7 +46,7 @@ func (r Random) searchTerm() string {
 			">=error", ">=error", ">warn", ">error", "<=warn", "<error", ":[info TO error}")
 	case 5:
 		if r.isTimed() && r.IntN(3) > 0 {
-			return "duration" + r.of(">1s", ">1s", "<=250ms", ">100", ":*", ":250", ":1.5s")
+			return r.durationTerm()
 		}
 		return r.of("n>5", "n<=1", "status:5xx", "took>1s", "user:*", "user:t*", "service:a")
 	default:
