@@ -50,6 +50,8 @@ var lineKinds = []string{
 	"done 2fa=yes",
 	"done status=503 path=/pair",
 	"the caller has no status",
+	"Completed 200 OK in 1200ms",
+	"done took=2s",
 	`10.0.0.1 - - [01/Jan/2024:10:00:00 +0000] "GET /api HTTP/1.1" 502 5 "-" "curl/8.5"`,
 	`10.0.0.2 - - [01/Jan/2024:10:00:00 +0000] "POST /pay HTTP/1.1" 200 5 "-" "curl/8.5" rt=1.500`,
 	"caller=logfmt.go msg=nanjing",

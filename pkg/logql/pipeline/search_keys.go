@@ -22,6 +22,9 @@ func (q question) keyFilter() []skipindex.Predicate {
 	if q.kind != valueOfKey && q.kind != structuredValue || keyFiltersSwitch.Off() {
 		return nil
 	}
+	if q.name == logline.Duration.String() {
+		return nil // It has other names, also in a line without a request.
+	}
 
 	// An underscore may stand for punctuation or nesting in the line.
 	var probe skipindex.Probe
