@@ -10,7 +10,6 @@ import (
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/format/logline"
-	"logstore/pkg/format/logline/meaning"
 )
 
 // The units of numbers that are written with one.
@@ -145,7 +144,7 @@ func unitOfName(name string, number float64) string {
 	if name == "bytes" || strings.HasSuffix(name, "_bytes") {
 		return unitBytes
 	}
-	return timeUnitNames[meaning.UnitOf(name, number)]
+	return timeUnitNames[logline.UnitOf([]byte(name), number)]
 }
 
 var timeUnitNames = map[time.Duration]string{

@@ -3,7 +3,6 @@ package meaning
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -110,6 +109,3 @@ func (e *Entry) Duration() (d Duration) {
 	}
 	return d
 }
-
-// UnitOf returns the unit of time that a name gives a number, or 0.
-func UnitOf(name string, number float64) time.Duration { return logline.UnitOf(bytesOf(name), number) }
