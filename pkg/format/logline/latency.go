@@ -20,21 +20,31 @@ type Latency struct {
 	// number is the value if it is a bare number, and rank is 0 if there is no value.
 	number float64
 	rank   int
+	// ofRequest is set if the name speaks of a request or a response, as those of Node's request loggers do.
+	ofRequest bool
+	// inDoubt is set if the name or the format suggests another unit than searches would assume.
+	inDoubt bool
 	// nanosBeside is a text by which a line shows that the bare number counts nanoseconds.
 	nanosBeside string
+
+	// known is the best of the durations that have a unit, if knownRank is not 0.
+	known     time.Duration
+	knownRank int
 	// ofPostgres is set if a field shows that the line is in PostgreSQL's jsonlog.
 	ofPostgres bool
 }
 
 // The ranks of names begin at bestRank, and the lowest rank counts. Each flaw of a name adds to its rank.
 const (
-	bestRank   = 1
-	lacksUnit  = 1
-	isIndirect = 2
+	bestRank = 1
+	// mostWords bounds what the words of a name add, so that duration comes before request_duration.
+	mostWords  = 3
+	lacksUnit  = 4
+	isIndirect = 8
 	// NamesPart is added for each word that may name a part of the work or another thing, as in db_duration.
-	NamesPart = 8
+	NamesPart = 32
 	// isAside exceeds the rank of any likely name.
-	isAside = 1 << 10
+	isAside = 1 << 12
 )
 
 // ServedDuration is the name that the semantic conventions give the latency of a service. It outranks all others.
@@ -45,24 +55,38 @@ func LatencyRank(name []byte, hasUnit bool) int {
 	if string(name) == ServedDuration {
 		return bestRank
 	}
-	rank, indirect := bestRank+1, 0
+	rank, indirect, words := bestRank, 0, 0
 	if !hasUnit {
 		rank += lacksUnit
 	}
 	for word := range NameWords(name) {
+		if unitOf(word) != 0 || slices.Contains([]string{"human", "pretty", "str", "string"}, string(word)) {
+			continue
+		}
+		words++
 		switch string(word) {
 		case "duration", "dur", "latency", "elapsed", "took", "rt", "time", "total", "spent", "taken", "http",
-			"request", "req", "response", "resp", "res", "human", "pretty", "str", "string":
+			"request", "req", "response", "resp", "res":
 		case "process", "processing", "execution", "exec", "server", "client",
 			"meta", "attr", "attributes", "fields", "context", "extra", "data", "state", "properties", "event":
 			indirect = isIndirect // Loggers put the fields of the caller into objects with the latter names.
 		default:
-			if unitOf(word) == 0 && !slices.Contains(latencyPhrases, string(word)) {
+			if !slices.Contains(latencyPhrases, string(word)) {
 				rank += NamesPart
 			}
 		}
 	}
-	return rank + indirect
+	return rank + indirect + min(words, mostWords)
+}
+
+// namesRequest reports whether a name speaks of a request or a response.
+func namesRequest(name []byte) bool {
+	for word := range NameWords(name) {
+		if bytes.HasPrefix(word, []byte("req")) || bytes.HasPrefix(word, []byte("resp")) {
+			return true
+		}
+	}
+	return false
 }
 
 // UnitOf returns the unit of time that a name gives a number, or 0.
@@ -93,7 +117,7 @@ func (l *Latency) Add(name, value []byte, aside bool) bool {
 		return false
 	}
 
-	next := Latency{ofPostgres: l.ofPostgres}
+	var next Latency
 	var err error
 	if isDigit(value[len(value)-1]) {
 		next.number, err = strconv.ParseFloat(string(value), 64)
@@ -109,15 +133,28 @@ func (l *Latency) Add(name, value []byte, aside bool) bool {
 	if next.rank = LatencyRank(name, next.HasUnit); aside {
 		next.rank += isAside
 	}
-	if err != nil || l.rank != 0 && l.rank <= next.rank {
+	if err != nil {
 		return false
 	}
+	if next.HasUnit && (l.knownRank == 0 || next.rank < l.knownRank) {
+		l.known, l.knownRank = next.Length, next.rank
+	}
+	if l.rank != 0 && l.rank <= next.rank {
+		return false
+	}
+
+	next.known, next.knownRank, next.ofPostgres = l.known, l.knownRank, l.ofPostgres
+	next.ofRequest = !next.HasUnit && namesRequest(name)
 	switch string(name) {
 	case "Duration":
 		next.nanosBeside = `"DownstreamStatus"` // Traefik
 	case "event_duration":
 		next.nanosBeside = `"ecs` // Elastic Common Schema
+	case "rt", "request_time":
+		// The seconds of nginx always have a fraction.
+		next.inDoubt = isDigit(value[len(value)-1]) && bytes.IndexByte(value, '.') < 0
 	}
+	next.inDoubt = next.inDoubt || !next.HasUnit && next.nanosBeside != ""
 	*l = next
 	return true
 }
@@ -136,9 +173,18 @@ func (l *Latency) Complete(line []byte, a *Request) bool {
 		}
 	}
 	if !l.HasUnit && l.nanosBeside != "" && l.number < unixNanos && bytes.Contains(line, []byte(l.nanosBeside)) {
-		l.Length, l.HasUnit = time.Duration(l.number), true
+		l.Length, l.HasUnit, l.inDoubt = time.Duration(l.number), true, false
 	}
+	l.inDoubt = l.inDoubt || !l.HasUnit && l.rank != 0 && isOfSlog(line)
 	return false
+}
+
+// isOfSlog reports whether a line begins as Go's slog writes JSON. That logger writes a duration in nanoseconds.
+func isOfSlog(line []byte) bool {
+	rest, ok := bytes.CutPrefix(line, []byte(`{"time":"`))
+	end := bytes.IndexByte(rest, '"')
+	const level = `","level":"`
+	return ok && end > 0 && hasPrefixAt(rest, end, level) && isUpper(at(rest, end+len(level)))
 }
 
 // durationInPhrase reads PostgreSQL's "duration: 1801.7 ms", Rails' "Completed 200 OK in 12ms" and Phoenix's "Sent 200
@@ -182,12 +228,26 @@ const ManyMilliseconds = 1e6
 func (l *Latency) AppendValue(dst []byte, inRequest bool) []byte {
 	isWhole := l.rank != 0 && l.rank%isAside < NamesPart
 	switch {
-	case l.HasUnit && (isWhole || inRequest):
+	case l.HasUnit && (inRequest || isWhole && !l.inDoubt):
 		return append(appendSeconds(dst, l.Length), 's')
-	case isWhole && l.number < ManyMilliseconds:
+	case !l.HasUnit && isWhole && l.mayBeMilliseconds(inRequest):
 		return strconv.AppendFloat(dst, l.number, 'f', -1, 64)
+	case inRequest && l.knownRank != 0:
+		return append(appendSeconds(dst, l.known), 's')
 	}
 	return dst
+}
+
+// mayBeMilliseconds reports whether a search takes the bare number for the milliseconds of a request. Beside a part of
+// the work that has a unit, the number needs the name of a request, and must not be less than that part.
+func (l *Latency) mayBeMilliseconds(inRequest bool) bool {
+	switch {
+	case l.inDoubt || l.number >= ManyMilliseconds:
+		return false
+	case l.knownRank != 0:
+		return l.ofRequest && l.number*float64(time.Millisecond) >= float64(l.known)
+	}
+	return inRequest || l.ofRequest
 }
 
 // stemEnds has the last two letters of each stem of mayNameLatency, by their lowest five bits.

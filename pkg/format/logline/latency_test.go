@@ -37,3 +37,15 @@ func FuzzDuration(f *testing.F) {
 		})
 	})
 }
+
+func TestBestOfSeveralDurations(t *testing.T) {
+	var l Latency
+	for _, name := range []string{"request_duration", "response_duration", "duration", "db_duration"} {
+		require.Equal(t, name == "request_duration" || name == "duration", l.Add([]byte(name), []byte("7"), false), name)
+	}
+
+	// Rules that unwrap the duration of a request keep their samples beside a bare number.
+	line := `{"method":"GET","path":"/a","status":200,"duration":1.75,"upstream_response_time":"1.700"}`
+	request, _ := new(Reader).Request([]byte(line), Duration)
+	require.Equal(t, "1.700", string(request.Append(nil, Duration)))
+}

@@ -105,9 +105,11 @@ func isOwnStatus(name []byte) bool {
 
 func (r *RequestFields) addDetail(name, value []byte) Part {
 	a := &r.found
-	if r.Last >= Duration && a.latency.Add(name, value, false) {
-		a.Duration, a.HasDuration = a.latency.Length, a.latency.HasUnit
-		return Duration
+	if r.Last >= Duration {
+		isBest := a.latency.Add(name, value, false)
+		if a.Duration, a.HasDuration = a.latency.known, a.latency.knownRank != 0; isBest {
+			return Duration
+		}
 	}
 
 	for p := Client; p <= r.Last && p < Parts; p++ {

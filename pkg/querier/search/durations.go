@@ -26,8 +26,8 @@ const (
 	maxServices       = 50
 	concurrentLookups = 8
 	linesPerService   = 50
-	// manySeconds is the greatest fraction that is likely to count seconds.
-	manySeconds   = 130
+	// Fractions are likely to count seconds if most of them are below fewSeconds.
+	fewSeconds    = 5
 	durationLabel = "__duration"
 )
 
@@ -35,7 +35,8 @@ const (
 const (
 	unitInDoubt = "These durations may have another unit, so lines may be missing or wrongly found. " +
 		"Compare the field with a bare number instead"
-	otherField = "These services are left out, since the field may measure something else. Search for it by its name"
+	otherField = "These services are left out, since the field may measure something else or have another unit. " +
+		"Search for it by its name"
 	noDuration = "These services may be left out, since no duration is recognised in their newest lines"
 )
 
@@ -46,6 +47,9 @@ func (c *check) checkServices() {
 		look.interval = c.interval // Without other terms, a sample ends at its first lines.
 	}
 	services := look.labelValues(searchexpr.ServiceName)
+	if len(services) > maxServices {
+		services = look.busiestServices(c.others)
+	}
 	if len(services) > maxServices {
 		c.note("The durations of only %d of the %d services were checked for their units.", maxServices, len(services))
 		services = services[:maxServices]
@@ -85,13 +89,39 @@ func (c *check) checkServices() {
 	}
 }
 
-// mentionsTime matches a length of time in any notation, and the header of MySQL's slow queries.
-var mentionsTime = regexp.MustCompile(`\b\d[\d.]* ?(?:[mnuµ]?s|secs?|seconds)\b|[a-z]_?[tT]ime"?[:=] ?\d{1,6}\b`)
+// busiestServices returns the services that have lines with some terms, those with the most lines first.
+func (l *lookups) busiestServices(terms []string) (services []string) {
+	if l.err != nil {
+		return nil
+	}
+	length, end := l.interval.End-l.interval.Start, l.interval.End
+	text := fmt.Sprintf("sort_desc(sum by (%s) (count_over_time(%s [%dns])))",
+		searchexpr.ServiceName, l.query(terms...), length)
+	expr, err := syntax.Parse(text)
+	var res engine.Result
+	if err == nil {
+		query := engine.Query{Text: text, Expr: expr, Start: end, End: end}
+		res, err = l.querier.Query(l.ctx, engine.MetricRequest{Query: query, Instant: true})
+	}
+	l.err = err
+	vector, _ := res.Value.(engine.Vector)
+	for _, series := range vector {
+		if name := series.Labels.Get(searchexpr.ServiceName); name != "" {
+			services = append(services, name)
+		}
+	}
+	return services
+}
+
+// mentionsTime matches a measured length of time in any notation, and the header of MySQL's slow queries.
+var mentionsTime = regexp.MustCompile(
+	`\b\d[\d.]* ?[mnuµ]?s\b|\b\d+\.\d+ ?(?:secs?|seconds)\b|[a-z]_?[tT]ime"?[:=] ?\d{1,6}\b`)
 
 // judgeDurations returns the note that the lines of a service need, if any, and a field that shows the reason.
 func judgeDurations(streams engine.Streams) (note, example string) {
 	var largest float64
 	var bare, unread string
+	var numbers, small int
 	var compared, fraction, timed bool
 	for _, stream := range streams {
 		found := stream.Labels.Get(durationLabel) != ""
@@ -108,6 +138,9 @@ func judgeDurations(streams engine.Streams) (note, example string) {
 				timed = timed || e.Request().Status != "" || mentionsTime.MatchString(line)
 			case isNumber && !d.HasUnit && (found || logline.MayGiveLatency([]byte(d.Name))):
 				fraction = fraction || q.Value != math.Trunc(q.Value)
+				if numbers++; q.Value < fewSeconds {
+					small++
+				}
 				if q.Value >= largest {
 					largest, bare = q.Value, shown
 				}
@@ -118,7 +151,9 @@ func judgeDurations(streams engine.Streams) (note, example string) {
 	}
 
 	switch {
-	case largest >= logline.ManyMilliseconds, fraction && largest <= manySeconds:
+	case bare != "" && !compared:
+		return otherField, bare
+	case largest >= logline.ManyMilliseconds, fraction && 2*small > numbers:
 		return unitInDoubt, bare
 	case bare != "":
 		return takenAs, ""

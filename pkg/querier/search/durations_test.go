@@ -24,6 +24,9 @@ func TestSlowLinesOfEachFormat(t *testing.T) {
 		"postgres": `2026-03-14 08:00:00.243 UTC [7] LOG:  duration: %d.7 ms  statement: UPDATE t SET duration=9500`,
 		"csvlog":   `2026-03-14 08:00:00.243 UTC,"shop",7,LOG,00000,"duration: %d.7 ms  statement: SELECT 1",,,"psql"`,
 		"jsonlog":  `{"error_severity":"LOG","message":"duration: %d.7 ms  statement: SELECT 1"}`,
+		"fastify":  `{"res":{"statusCode":200},"responseTime":%d.25,"msg":"request completed"}`,
+		"nginx":    `{` + request + `,"response_time":1.75,"upstream_ms_duration":"%dms"}`,
+		"nanos":    `{` + request + `,"latency":90000,"handler_duration_ms":%d}`,
 		"metadata": "",
 	}
 	for storage, options := range storages {
@@ -46,6 +49,8 @@ func TestSlowLinesOfEachFormat(t *testing.T) {
 		for _, line := range []string{
 			`{"video_duration":5400}`, `{"max_duration":"5s"}`, `{"request_time":1773756310}`, `{"latency":13000000}`,
 			`{"steps":[{"took":"5s"}]}`, `INFO lease duration: 15 s`, `INFO Sent 200 letters in 3s`,
+			`{"msg":"done","took":10043}`, `{"msg":"done","request_time":50}`,
+			`{"time":"2026-03-14T08:00:00Z","level":"INFO",` + request + `,"latency":90000}`,
 		} {
 			s.add(serviceStream("other"), line)
 		}
@@ -68,6 +73,8 @@ func TestNotesNameOmittedServices(t *testing.T) {
 		"batch":   `finished the import in 2.5 seconds`,
 		"pino":    `{"responseTime":2023}`,
 		"mail":    `sent`,
+		"lograge": `method=GET path=/cart status=200 duration=90.72`,
+		"redis":   `7:M 14 Mar 2026 08:00:00.243 * 100 changes in 300 seconds. Saving...`,
 	} {
 		s.add(serviceStream(name), line)
 	}
@@ -78,11 +85,22 @@ func TestNotesNameOmittedServices(t *testing.T) {
 
 	require.Equal(t, []string{
 		"Values of duration without a unit are taken as milliseconds.",
-		unitInDoubt + ": caddy (duration=2.023), slog (latency=2023000000).",
-		otherField + ": store (db_duration=2s).",
+		unitInDoubt + ": caddy (duration=2.023).",
+		otherField + ": slog (latency=2023000000), store (db_duration=2s).",
 		noDuration + ": batch, uvicorn.",
 	}, s.advise("duration>1s").Notes)
 	require.Empty(t, s.advise("service:proxy duration>1s").Notes)
 	require.Equal(t, "Values of duration without a unit are taken as milliseconds.",
 		strings.Join(s.advise("service:pino duration>1s").Notes, "\n"))
+}
+
+func TestNotesCheckTheServicesOfTheSearch(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range maxServices + 10 {
+		s.add(serviceStream(fmt.Sprint("app", 100+i)), `{"method":"GET","uri":"/","status":200,"duration":2.023}`)
+	}
+	require.Contains(t, strings.Join(s.advise("duration>1s").Notes, "\n"), "only 50 of the 60 services")
+	notes := strings.Join(s.advise("service:app159 duration>1s").Notes, "\n")
+	require.Contains(t, notes, "app159 (duration=2.023)")
+	require.NotContains(t, notes, "of the 60 services")
 }

@@ -184,14 +184,19 @@ func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueFi
 		for i := range stream.Entries {
 			line := []byte(stream.Entries[i].Line)
 			var phrase logline.Latency
-			isText := logline.FormatOf(line) == logline.Text
 			lineReader.Fields(line, func(f *logline.Field) bool {
 				phrase.Add(f.Name, f.Value, f.Aside)
-				return !isText || add(f)
+				return true
 			})
-			// A duration in a phrase has no field, but the name duration finds it.
-			if phrase.Complete(line, &logline.Request{}) {
-				add(&logline.Field{Name: []byte(logline.Duration.String()), Value: phrase.AppendValue(nil, false)})
+			// A duration in a phrase has no field. The name duration finds it, in place of a pair with that name.
+			name, inPhrase := logline.Duration.String(), phrase.Complete(line, &logline.Request{})
+			if inPhrase {
+				add(&logline.Field{Name: []byte(name), Value: phrase.AppendValue(nil, false)})
+			}
+			if logline.FormatOf(line) == logline.Text {
+				lineReader.Fields(line, func(f *logline.Field) bool {
+					return inPhrase && string(f.Name) == name || add(f)
+				})
 			}
 		}
 	}
@@ -210,7 +215,7 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 		case !f.Kind.IsNumber() || f.Kind == skipindex.ByteSize || logline.IsSettingName(name):
 		case f.Name == logline.ServedDuration:
 			return f, true
-		case logline.IsLatencyName(name) && (varies || rankOf(f) < 2*logline.NamesPart):
+		case logline.IsLatencyName(name) && (varies || rankOf(f, true) < 2*logline.NamesPart):
 			named = append(named, f)
 		case f.Kind == skipindex.Duration && varies:
 			durations = append(durations, f)
@@ -226,11 +231,16 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 	most := slices.MaxFunc(named, func(a, b engine.CatalogueField) int { return a.Values - b.Values }).Values
 	named = slices.DeleteFunc(named, func(f engine.CatalogueField) bool { return f.Values*rarer < most })
 	return slices.MinFunc(named, func(a, b engine.CatalogueField) int {
-		return cmp.Or(rankOf(a)-rankOf(b), b.Values-a.Values, strings.Compare(a.Name, b.Name))
+		byUnit := rankOf(a, hasUnit(a)) - rankOf(b, hasUnit(b))
+		// A rare field with a unit must not replace a frequent one without.
+		return cmp.Or(rankOf(a, true)-rankOf(b, true), b.Values-a.Values, byUnit, strings.Compare(a.Name, b.Name))
 	}), true
 }
 
-func rankOf(f engine.CatalogueField) int {
-	name := []byte(f.Name)
-	return logline.LatencyRank(name, f.Kind == skipindex.Duration || logline.UnitOfName(name) != 0)
+func rankOf(f engine.CatalogueField, hasUnit bool) int {
+	return logline.LatencyRank([]byte(f.Name), hasUnit)
+}
+
+func hasUnit(f engine.CatalogueField) bool {
+	return f.Kind == skipindex.Duration || logline.UnitOfName([]byte(f.Name)) != 0
 }
