@@ -104,7 +104,7 @@ func (t *table) numberRows(s *service) []*Row {
 			if q.unit == "" {
 				factor = bareFactor
 			}
-			if r := t.compareNumbers(s, q.samples, factor, q.unit == ""); r != nil {
+			if r := t.compareNumbers(s, q.samples, factor, q.unit == "", q.unit == unitSeconds); r != nil {
 				r.Name, r.Value, r.Unit = q.name(), p.message.Message(), q.unit
 				r.setNumberQueries(s, withStage(t.patternQuery(s, p), q.stages()), "value", q.unit)
 				out = append(out, r)
@@ -126,7 +126,7 @@ func (t *table) fieldRow(s *service, f *field) *Row {
 	if !f.isNumeric() || isIdentifier(f.name) || f.stage == headerStage || enumeration {
 		return nil
 	}
-	r := t.compareNumbers(s, f.samples, fieldFactor, false)
+	r := t.compareNumbers(s, f.samples, fieldFactor, false, f.isTime())
 	if r == nil {
 		return nil
 	}
@@ -176,9 +176,9 @@ func (t *table) evenly(samples []sample) ([]sample, int64) {
 
 // compareNumbers returns a row if the distribution of numbers changed by more than chance explains, by twice as much as
 // between the halves of the other time range, and its 95th percentile or its median by a factor. Otherwise it returns
-// a row if a tail came or went. If varying is set, the numbers of the other time range must not be nearly constant, as
-// identifiers are.
-func (t *table) compareNumbers(s *service, samples []sample, factor float64, varying bool) *Row {
+// a row if tails is set and a tail came or went. If varying is set, the numbers of the other time range must
+// not be nearly constant, as identifiers are.
+func (t *table) compareNumbers(s *service, samples []sample, factor float64, varying, tails bool) *Row {
 	if len(samples) < 2*minSamples {
 		return nil
 	}
@@ -210,7 +210,11 @@ func (t *table) compareNumbers(s *service, samples []sample, factor float64, var
 	// Where the halves differ by chance alone, a few numbers must not hide a clear change.
 	luck := 0.5 * math.Sqrt(float64(len(other))/float64(max(1, len(first)*len(second))))
 	constant := varying && len(slices.Compact(slices.Clone(other))) < minLines
-	moved, tail := distance >= chance && distance >= 2*(usual-luck), t.findTail(samples, weight, now, other)
+	moved := distance >= chance && distance >= 2*(usual-luck)
+	var tail *Tail
+	if tails {
+		tail = t.findTail(samples, weight, now, other)
+	}
 	if !moved && tail == nil || constant {
 		return nil
 	}
@@ -248,6 +252,9 @@ func (t *table) compareNumbers(s *service, samples []sample, factor float64, var
 		}
 	}
 	r.begin(t.onset(&beyond))
+	if r.Tail != nil && beyond.other == 0 { // A few lines may crowd together by chance, long after the first one.
+		r.begin(t.rangeOf(slices.IndexFunc(beyond.parts[:], func(lines int64) bool { return lines > 0 })).Start)
+	}
 	r.surprise = surprise(float64(beyond.now), float64(beyond.other)*float64(len(now))/float64(len(other)))
 	return r
 }

@@ -8,6 +8,8 @@ import (
 	"sort"
 	"strconv"
 	"time"
+
+	"logstore/pkg/format/logline"
 )
 
 // The distance of two distributions cannot much exceed the share of the values that moved, however far they moved. So a
@@ -49,6 +51,18 @@ type Tail struct {
 	usual float64
 	// samples are all numbers of both time ranges.
 	samples []sample
+}
+
+// isTime reports whether a field says how long something took. Only such fields have tails: a few high identifiers,
+// page numbers or sizes are no trouble.
+func (f *field) isTime() bool {
+	name := []byte(f.name)
+	for word := range logline.NameWords(name) {
+		if string(word) == "time" {
+			return true
+		}
+	}
+	return f.unit == unitSeconds || logline.IsLatencyName(name) || logline.UnitOfName(name) != 0
 }
 
 // findTail returns the clearest tail that came or went, or nil. The samples have the same weight, and now and other are

@@ -129,3 +129,23 @@ func TestOneStallIsNoTail(t *testing.T) {
 	}
 	s.requireRows()
 }
+
+func TestOnlyDurationsHaveTails(t *testing.T) {
+	for _, name := range []string{"page", "user", "bytes"} {
+		s := newScene(t)
+		s.requests(served+" customer=c%d zone=z%d "+name+"=%d", 400, 50, func(now bool, customer int) int {
+			return s.took(now && customer == 2)
+		})
+		rows, _ := s.compare(false)
+		require.Empty(t, rows, name)
+	}
+}
+
+func TestNewTailBeginsWithItsFirstLine(t *testing.T) {
+	s, n := newScene(t), 0
+	s.requests(customerLine, 600, 7, func(now bool, _ int) int {
+		n++
+		return s.took(now && (n%100 == 1 || n > 1140 && n%6 == 0))
+	})
+	require.EqualValues(t, start.UnixNano()+half*1e9, s.requireTail(changeHigher, 16, 0).since)
+}

@@ -108,8 +108,8 @@ func (t *table) slowerSteps(steps []step) (rows []*Row) {
 	}
 	test := func(s *service, name string, samples []sample, factor float64) {
 		// The steps of a service belong to requests of all kinds, so a tail says only that a rare request ran.
-		r := t.compareNumbers(s, samples, factor, false)
-		if r != nil && r.Tail == nil && r.Change == changeHigher && r.Now >= minStep {
+		r := t.compareNumbers(s, samples, factor, false, false)
+		if r != nil && r.Change == changeHigher && r.Now >= minStep {
 			r.Name, r.Unit, r.LogQL = name, unitSeconds, t.selected(s)
 			rows = append(rows, r)
 		}
