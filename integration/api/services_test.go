@@ -14,7 +14,7 @@ import (
 )
 
 // TestServicesRoute reads two steps and the two before, from memory and from the bucket. Each line lies exactly at the
-// beginning of a step. It counts for the step before, unless that belongs to another range.
+// beginning of a step. It counts for the step before. The counts of lines make an exception where a range begins.
 func TestServicesRoute(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProcess(t, t.TempDir(), "-querier.max-query-series=1")
@@ -46,7 +46,7 @@ func TestServicesRoute(t *testing.T) {
 		_, body, err := p.Get(path + "step=1m")
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
-		require.Equal(t, "[{cron [0,0,1,0] null null {}} {edge [2,0,2,0] [2,0,2,0] [1,0,1,0] {[1.95,null,3.95,null]}} "+
+		require.Equal(t, "[{cron [0,0,1,0] null null {}} {edge [2,0,2,0] [2,0,2,0] [1,0,1,0] {[2,3,4,null]}} "+
 			"{shop [0,0,1,0] null [0,0,1,0] {[null,null,7,null]}} "+
 			"{worker [1,0,2,0] null [0,0,0,0] {[null,null,0.005,null]}}]", fmt.Sprintf("%s", answer.Services))
 	}

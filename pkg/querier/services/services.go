@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -69,8 +68,6 @@ type reader struct {
 	querier search.Querier
 	label   string
 	byName  map[string]*Service
-	// edgeSteps calls findEdgeSteps once.
-	edgeSteps func() ([]edgeStep, error)
 }
 
 // Read returns the overview. If only the latencies fail, the context gets a warning.
@@ -83,7 +80,6 @@ func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) 
 	}
 
 	names := slices.Sorted(maps.Keys(r.byName))
-	r.edgeSteps = sync.OnceValues(func() ([]edgeStep, error) { return r.findEdgeSteps(ctx, names) })
 	if req.Counts {
 		if err := r.count(ctx, names); err != nil {
 			return out, err
@@ -176,18 +172,21 @@ func (r *reader) matchers(expr string) []*labels.Matcher {
 }
 
 func (r *reader) count(ctx context.Context, names []string) error {
-	all := r.selector(names)
-	if err := r.countInto(ctx, all, func(s *Service) *[]int64 { return &s.Lines }); err != nil {
+	lines := func(query *syntax.LogQuery) *syntax.LogQuery { return query }
+	edges, err := r.countExactly(ctx, names, lines, r.edges(), func(s *Service) *[]int64 { return &s.Lines })
+	if err != nil {
 		return err
 	}
-	if err := r.countInto(ctx, search.Errors(all), func(s *Service) *[]int64 { return &s.Errors }); err != nil {
+	_, err = r.countExactly(ctx, names, search.Errors, edges, func(s *Service) *[]int64 { return &s.Errors })
+	if err != nil {
 		return err
 	}
 
 	// These two queries wait for the bucket together. Only the services without errors need the second one.
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
-		return r.countInto(ctx, search.Requests(all), func(s *Service) *[]int64 { return &s.Requests })
+		_, err := r.countExactly(ctx, names, search.Requests, edges, func(s *Service) *[]int64 { return &s.Requests })
+		return err
 	})
 	calm := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return r.byName[name].Errors != nil })
 	if len(calm) > 0 {
@@ -206,16 +205,36 @@ func (r *reader) count(ctx context.Context, names []string) error {
 	return nil
 }
 
+// countExactly is countInto for some of the lines of some services, with the lines at the edges of the ranges moved.
+// It takes the edges of all lines, and returns those of the counted ones.
+func (r *reader) countExactly(
+	ctx context.Context, names []string, refine refinement, edges []edge, list func(*Service) *[]int64,
+) (counted []edge, err error) {
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return r.countInto(ctx, refine(r.selector(names)), list) })
+	group.Go(func() (err error) {
+		counted, err = r.countAt(ctx, edges, refine)
+		return err
+	})
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	r.moveEdges(counted, list)
+	return counted, nil
+}
+
 // countInto counts the lines of a query into a list of each service. Without such lines the list stays nil.
 func (r *reader) countInto(ctx context.Context, query *syntax.LogQuery, list func(*Service) *[]int64) error {
 	text := fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, query, r.window())
-	return r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
-		counts := list(s)
-		if *counts == nil {
-			*counts = make([]int64, 2*r.steps())
-		}
-		(*counts)[step] = int64(v)
-	})
+	return r.eachPoint(ctx, text, func(s *Service, step int, v float64) { r.allocate(list(s))[step] = int64(v) })
+}
+
+// allocate returns a list of counts, which it makes if it is nil.
+func (r *reader) allocate(counts *[]int64) []int64 {
+	if *counts == nil {
+		*counts = make([]int64, 2*r.steps())
+	}
+	return *counts
 }
 
 func (r *reader) steps() int { return int((r.Range.End - r.Range.Start) / int64(r.Step)) }
@@ -223,8 +242,8 @@ func (r *reader) steps() int { return int((r.Range.End - r.Range.Start) / int64(
 // window has the lines of a step: with its end and without its beginning (edges.go).
 func (r *reader) window() string { return fmt.Sprintf("[%dms]", r.Step.Milliseconds()) }
 
-// eachUsualPoint is eachPoint without regard to the edges of the ranges.
-func (r *reader) eachUsualPoint(ctx context.Context, text string, add func(s *Service, step int, v float64)) error {
+// eachPoint evaluates a metric query at the end of each step of both ranges.
+func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service, step int, v float64)) error {
 	expr, err := syntax.Parse(text)
 	if err != nil {
 		return err
