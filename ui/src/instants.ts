@@ -12,6 +12,13 @@ export const ns = (at: number | string) =>
 // inAddress is the text of a time in an address.
 export const inAddress = (at: number) => (isLate(at) ? ns(at) : String(at));
 
+// fromAddress is the inverse of inAddress.
+export const fromAddress = (text: string) =>
+  /^\d{12,}000001$/.test(text) ? Number(text.slice(0, -6)) + nanosecond : Number(text);
+
+// snapped rounds a time to a millisecond, and keeps the nanosecond after one.
+export const snapped = (at: number) => (isLate(at) ? at : Math.round(at));
+
 // rfc3339 is the text of a time in a command.
 export const rfc3339 = (at: number) => new Date(at).toISOString().replace('Z', isLate(at) ? '000001Z' : 'Z');
 

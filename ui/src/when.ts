@@ -1,5 +1,5 @@
 // Times as people write them, or copy them from a log. See understood for the forms.
-import { inAddress, nanosecond } from './instants';
+import { fromAddress, inAddress } from './instants';
 import { clock, instant } from './zone';
 
 // When is what a text means: an instant in milliseconds, and how to keep it so that it means the same tomorrow:
@@ -75,7 +75,7 @@ function epoch(text: string): number {
   const m = /^(\d{9,19})(\.\d+)?$/.exec(text);
   if (!m) return NaN;
   const n = m[1].length;
-  if (n > 17 && m[1].endsWith('000001')) return Number(m[1].slice(0, -6)) + nanosecond;
+  if (n > 17 && m[1].endsWith('000001')) return fromAddress(m[1]);
   return n <= 11 ? Math.floor(Number(text) * 1e3) : Number(n <= 14 ? m[1] : m[1].slice(0, n <= 17 ? -3 : -6));
 }
 

@@ -167,6 +167,8 @@ test('a fraction that also fits as seconds is not drawn as milliseconds', async 
       }
     }
   }
+  const fastify = (who, at, value) => ({ who, at, duration: { field: 'responseTime', value } });
+  assert.deepEqual(durationsOf([fastify('db', 0, '30.25'), fastify('api', 3, '35.5')]), [30.25, 35.5]);
   // As seconds, these calls would begin before their callers.
   assert.deepEqual(durationsOf([line('api', 0, 58.33), line('proxy', 2, '62ms', 0.062)]), [58.33, 62]);
   assert.deepEqual(durationsOf([line('db', 0, 40.5), line('api', 5, 650.25)]), [40.5, 650.25]);

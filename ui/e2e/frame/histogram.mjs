@@ -98,3 +98,25 @@ test('with timestamps in whole seconds, a bar lists just its lines, also after a
     await barsOf(whole);
   }
 });
+
+test('the time picker and "What changed?" take the range of a bar', async () => {
+  const at = now - 30 * minute, hourBefore = { from: now - hour, to: now };
+  await push({ app: 'cron' }, Array.from({ length: 40 }, (_, i) => [nano(at, 0), `level=error msg="job failed" job=${i}`]));
+  await go(page, find('{app="cron"}', hourBefore));
+  const bars = await barsOf(hourBefore), i = bars.findIndex((b) => b.lines);
+  await page.locator('.column').nth(i).click();
+  await barsOf({ from: bars[i].start, to: bars[i].end });
+  await page.getByRole('tab', { name: 'What changed?' }).click();
+  await page.getByText('All 40 lines').waitFor();
+  await page.getByTitle('Time range and time zone').click();
+  assert.match(await page.locator('#range-From').inputValue(), /:30$/);
+  assert.match(await page.locator('#range-To').inputValue(), /:00$/);
+  await page.keyboard.press('Escape');
+});
+
+test('a steady stream in whole seconds has even bars in a short range', async () => {
+  const short = { from: now - 4 * minute, to: now - 3 * minute };
+  await go(page, find('{app="seconds"}', short));
+  await found(60);
+  assert.deepEqual((await barsOf(short)).map((b) => b.lines), Array(60).fill(1));
+});

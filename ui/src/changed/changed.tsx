@@ -4,6 +4,7 @@ import { LokiError } from '../api';
 import { Nearest } from '../nearest';
 import { Loading, Notice } from '../parts';
 import { beforeText, clockText } from '../span';
+import { inAddress, snapped } from '../instants';
 import { between, local, resolveRange, type Range } from '../time';
 import { count } from '../units';
 import { amend, go } from '../url';
@@ -34,7 +35,7 @@ export function ChangedTab({ asked, start, typed }: { asked: Compared; start: nu
   }, [turn]);
   const running = !answer?.done && !error && !stop.current?.signal.aborted;
   const earlier = answer?.progress.earlier, compared = { ...asked, ...earlier };
-  const find = (q: string) => go('explore', { q, from: String(Math.round(Math.min(asked.from, compared.otherFrom))), to: String(Math.round(Math.max(asked.to, asked.otherTo))) });
+  const find = (q: string) => go('explore', { q, from: inAddress(snapped(Math.min(asked.from, compared.otherFrom))), to: inAddress(snapped(Math.max(asked.to, asked.otherTo))) });
   const move = (range: Range) => {
     const times = resolveRange(range);
     amend({ q: typed, ...range, changed: `${times.start}-${times.end}`, before: '', what: '' }, false);

@@ -1,19 +1,20 @@
 // Which two times are compared stands in the address, so that the answer can be shared, and so that Back closes it.
+import { fromAddress, inAddress, snapped } from '../instants';
 import { amend, go, place, type Place } from '../url';
 
 // Compared says which lines are compared between which times, in milliseconds.
 export interface Compared { query: string; from: number; to: number; otherFrom: number; otherTo: number }
 
-const span = (from: number, to: number) => `${Math.round(from)}-${Math.round(to)}`;
-const ends = (text: string | null) => (text?.split('-') ?? []).map(Number);
+const span = (from: number, to: number) => `${inAddress(snapped(from))}-${inAddress(snapped(to))}`;
+const ends = (text: string | null) => (text?.split('-') ?? []).map(fromAddress);
 
 const minute = 60e3;
 
 // openChanged opens the tab "What changed?". Long times begin and end with a minute, as they are shown, unless they are exact.
 export function openChanged(asked: Omit<Compared, 'otherFrom' | 'otherTo'> & Partial<Compared>, exact = false) {
-  const { query } = asked, whole = (t: number) => (exact || asked.to - asked.from < 30 * minute ? t : Math.round(t / minute) * minute);
+  const { query } = asked, whole = (t: number) => (exact || asked.to - asked.from < 30 * minute ? t : Math.round(t / minute) * minute + snapped(t) - Math.round(t));
   const from = whole(asked.from), to = whole(asked.to);
-  const otherFrom = whole(asked.otherFrom ?? from - (to - from)), otherTo = whole(asked.otherTo ?? from);
+  const otherFrom = whole(asked.otherFrom ?? from - Math.round(to - from)), otherTo = whole(asked.otherTo ?? from);
   const { page, params } = place();
   const here = page === 'explore' ? Object.fromEntries(params) : { q: query, from: String(Math.round(otherFrom)), to: String(Math.round(Math.min(Math.max(to, Date.now()), to + (to - from)))) };
   go('explore', { ...here, changed: span(from, to), before: span(otherFrom, otherTo), what: query === here.q ? '' : query });

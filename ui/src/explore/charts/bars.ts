@@ -11,6 +11,11 @@ import { whole, type Times } from '../table/groups';
 // requests of access logs. lines is the range of a query for just the lines of the bar.
 export interface Bar { start: number; end: number; lines?: Times; counts: Partial<Record<Level, number>>; serverErrors?: number; requests?: boolean }
 
+// linesOf returns the range of a query for the lines from one time to another. Where such a time is the bound of a bar, the range has
+// just the lines that the bar has counted.
+export const linesOf = (bars: Bar[], from: number, to: number): [number, number] =>
+  [bars.find((b) => b.start === from)?.lines?.start ?? from, bars.find((b) => b.end === to)?.lines?.end ?? to];
+
 export const sum = (counts: Bar['counts']) => Object.values(counts).reduce((a, b) => a + b, 0);
 
 // totals adds up all bars.
@@ -42,10 +47,12 @@ export const hasServerErrors = (bars?: Bar[] | null) => !!bars?.some((bar) => ba
 
 async function countLevels(log: string, by: string, start: number, end: number, step: number, tags: string, signal: AbortSignal): Promise<Bar[]> {
   // A line exactly between two bars counts for the earlier one, as in any range of LogQL. Skip indexes round timestamps up,
-  // so only then can the store count without reading the lines.
+  // so only then can the store count without reading the lines. A short range has few lines, and its bars are cut as the range is.
+  // Otherwise a steady stream with timestamps in whole seconds would have twice the lines in the first bar, and none in the last.
+  const shift = step > 1e3 || start % 1 ? nanosecond : 0;
   const bars: Bar[] = [];
   for (let from = start; from < end;) {
-    const cut = (Math.floor(from / step) + 1) * step, to = cut < Math.floor(end) ? cut + nanosecond : end;
+    const cut = (Math.floor(from / step) + 1) * step, to = cut < Math.floor(end) ? cut + shift : end;
     bars.push({ start: Math.floor(from), end: Math.floor(to), lines: { start: from, end: to }, counts: {} });
     from = to;
   }
@@ -55,7 +62,7 @@ async function countLevels(log: string, by: string, start: number, end: number, 
   const inner = bars.slice(1, -1);
   const answers = await Promise.all([
     one(bars[0]),
-    inner.length ? json<Answer>('/loki/api/v1/query_range', { query: query(`[${step}ms]`), start: ns(inner[0].end), end: ns(inner.at(-1)!.end), step: step / 1e3 }, signal, tags) : null,
+    inner.length ? json<Answer>('/loki/api/v1/query_range', { query: query(`[${step}ms]${shift ? '' : ' offset 1ns'}`), start: ns(inner[0].end), end: ns(inner.at(-1)!.end), step: step / 1e3 }, signal, tags) : null,
     bars.length > 1 ? one(bars.at(-1)!) : null,
   ]);
   const byEnd = new Map(bars.map((bar) => [bar.end, bar]));

@@ -5,7 +5,7 @@ import { beforeText } from '../../span';
 import { between, local } from '../../time';
 import { count, short } from '../../units';
 import { clock, instant, useZone } from '../../zone';
-import { levelName, sum, totals, type Bar } from './bars';
+import { levelName, linesOf, sum, totals, type Bar } from './bars';
 import { Menu } from '../menu';
 import { isBad, rise } from './rise';
 import './histogram.css';
@@ -79,9 +79,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
   const unit = [60e3, 10e3, 1e3, 100, 1].find((u) => u <= (3 * span) / width) ?? 1;
   const round = (ms: number) => Math.min(end, Math.max(start, Math.round(ms / unit) * unit));
   const barAt = (ms: number) => { const i = bars.findIndex((b) => ms < b.end); return i < 0 ? bars.length - 1 : i; };
-  // A time that begins or ends with a bar has just the lines that the bar has counted.
-  const zoomTo = (from: number, to: number) => zoom(bars.find((b) => b.start === from)?.lines?.start ?? from, bars.find((b) => b.end === to)?.lines?.end ?? to);
-  const zoomBar = (i: number) => { if (bars[i]) zoomTo(bars[i].start, bars[i].end); };
+  const zoomBar = (i: number) => { if (bars[i]) zoom(...linesOf(bars, bars[i].start, bars[i].end)); };
   const key = (e: KeyboardEvent) => {
     const moves: Record<string, number> = { ArrowLeft: Math.max(0, at - 1), ArrowRight: Math.min(bars.length - 1, at + 1), Home: 0, End: bars.length - 1 };
     if (e.key in moves) {
@@ -142,16 +140,16 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
       </div>
       {up && !drag && !compared && (
         <div class="marks"><div style={{ left: `${share(up.start)}%`, width: `${share(up.end) - share(up.start)}%` }}>
-          <button class={share(up.start) < 12 ? 'inner' : ''} title={`Errors started rising at ${local(up.onset).slice(11, 16)}`} onClick={() => changed(up.start, up.end)}>What changed?</button>
+          <button class={share(up.start) < 12 ? 'inner' : ''} title={`Errors started rising at ${local(up.onset).slice(11, 16)}`} onClick={() => changed(...linesOf(bars, up.start, up.end))}>What changed?</button>
         </div></div>
       )}
       <div class="ticks" aria-hidden="true">{ticks(start, end, width / 80).filter((t) => ((end - t) / span) * width > 7 * tickText(t, span).length + 4).map((t) => <span key={t} data-time={t} style={{ left: `${share(t)}%` }}>{tickText(t, span)}</span>)}</div>
       {menu && chosen.current && (
         <Menu close={() => { setMenu(false); setDrag(null); }} menu={{
           anchor: chosen.current, title: `${during(a, b)}, ${count(inside)} ${inside === 1 ? 'line' : 'lines'}`, choices: [
-            { text: 'Zoom', icon: 'zoom-in', note: '↵', act: () => zoomTo(a, b) },
-            { text: 'What changed?', icon: 'git-compare-arrows', note: `compared with ${beforeText(b - a)}`, act: () => changed(a, b) },
-            ...(compared ? [{ text: 'Compare with this range', icon: 'clock' as const, note: 'use as the baseline', act: () => openChanged({ ...compared, otherFrom: a, otherTo: b }) }] : []),
+            { text: 'Zoom', icon: 'zoom-in', note: '↵', act: () => zoom(...linesOf(bars, a, b)) },
+            { text: 'What changed?', icon: 'git-compare-arrows', note: `compared with ${beforeText(b - a)}`, act: () => changed(...linesOf(bars, a, b)) },
+            ...(compared ? [{ text: 'Compare with this range', icon: 'clock' as const, note: 'use as the baseline', act: () => { const [otherFrom, otherTo] = linesOf(bars, a, b); openChanged({ ...compared, otherFrom, otherTo }); } }] : []),
           ],
         }} />
       )}

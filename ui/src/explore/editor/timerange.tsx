@@ -1,11 +1,16 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Icon } from '../../icons/icon';
+import { fromAddress } from '../../instants';
 import { local, quick, rangeText, type Range } from '../../time';
 import { readTime, understood } from '../../when';
 import { setZone, useZone, zones } from '../../zone';
 
 // written is how an end of the range stands in its field: as people write it.
-const written = (text: string) => (/^\d+$/.test(text) ? local(Number(text), Number(text) % 1e3 !== 0) : text);
+function written(text: string): string {
+  if (!/^\d+$/.test(text)) return text;
+  const at = Math.floor(fromAddress(text));
+  return local(at, at % 1e3 !== 0);
+}
 
 // ownZone is the short name of the browser's time zone.
 const ownZone = () => new Intl.DateTimeFormat('en', { timeZoneName: 'short' }).formatToParts().find((p) => p.type === 'timeZoneName')?.value;
