@@ -194,9 +194,9 @@ def recent_load(run: Run, args: argparse.Namespace) -> None:
     measure(store, "recent", "chunk-totals head-filters head-columns resident-blocks", questions)
 
 
-def with_dashboard_lines(run: Run, args: argparse.Namespace, settings: Config | None = None) -> tuple[Switchable, int]:
+def with_dashboard_lines(run: Run, args: argparse.Namespace) -> tuple[Switchable, int]:
     """Returns a store that has flushed the lines of dashboards.py, and the second at which they end."""
-    store, end = Switchable(run, args, settings=settings), int(time.time()) // 60 * 60
+    store, end = Switchable(run, args), int(time.time()) // 60 * 60
     store.start()
     for first, services in dashboard_lines.pushes(end, 30):
         for name, write, instances in services:
@@ -221,20 +221,20 @@ def dashboards_load(run: Run, args: argparse.Namespace) -> None:
 
 def page_load(run: Run, args: argparse.Namespace) -> None:
     """The counts of the web page at its first load, over the lines of dashboards.py and over many slow streams."""
-    def questions(search: str, start_ms: int, end_ms: int) -> Questions:
-        def ask(request: page_requests.Request) -> Response:
-            response = store.call(request.path, **request.params)
-            return lambda: json.loads(response)["data"]["result"]
+    def ask(requests: list[page_requests.Request]) -> Response:
+        responses = [store.call(request.path, **request.params) for request in requests]
+        return lambda: [json.loads(response)["data"]["result"] for response in responses]
 
-        counts = page_requests.histogram(search, start_ms, end_ms, 60_000)
-        counts += page_requests.field_list(search, ["tenant", "route"], start_ms, end_ms)
-        return {f"{search}: {request.name}": functools.partial(ask, request) for request in counts}
+    def screen(search: str, times: tuple[int, int]) -> Callable[[], Response]:
+        counts = page_requests.histogram(search, *times, 60_000) + page_requests.field_list(search, ["tenant"], *times)
+        return functools.partial(ask, counts)
 
-    # On-demand columns would answer all but the first rounds.
-    store, end = with_dashboard_lines(run, args, {"logstore": {"columns": {"disk_size": 0, "cache_size": "1KB"}}})
+    store, end = with_dashboard_lines(run, args)
     hours = (end - 7200) * 1000 + 7123, end * 1000 - 1234
-    searches = questions("*", *hours) | questions("mozilla", *hours) | questions("status>=500", *hours)
-    measure(store, "page", "searched-words key-filters key-text", searches)
+    short_key = page_requests.field_list("*", ["uid"], *hours)[2:3]  # Bloom filters have no key of three letters.
+    questions = {search: screen(search, hours) for search in ("*", "mozilla", "status>=500")}
+    questions["lines by uid"] = functools.partial(ask, short_key)
+    measure(store, "page", "searched-words key-filters key-text", questions, cold=True)
 
     start = end - 5 * 3600
     for pod in range(args.pods or 2000):
@@ -243,7 +243,7 @@ def page_load(run: Run, args: argparse.Namespace) -> None:
         store.push(encode_streams([(label_text({"service_name": "jobs", "pod": str(pod)}), entries)]))
     store.flush()
     hour = (start + 1800) * 1000 + 7123
-    measure(store, "page, slow streams", "rounded-times", questions("*", hour, hour + 3600_000))
+    measure(store, "page, slow streams", "rounded-times", {"*": screen("*", (hour, hour + 3600_000))}, cold=True)
 
 
 def export_load(run: Run, args: argparse.Namespace) -> None:
