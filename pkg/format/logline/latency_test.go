@@ -41,7 +41,8 @@ func FuzzDuration(f *testing.F) {
 func TestBestOfSeveralDurations(t *testing.T) {
 	var l Latency
 	for _, name := range []string{"request_duration", "response_duration", "duration", "db_duration"} {
-		require.Equal(t, name == "request_duration" || name == "duration", l.Add([]byte(name), []byte("7"), false), name)
+		isBest := name == "request_duration" || name == "duration"
+		require.Equal(t, isBest, l.Add([]byte(name), []byte("7"), false), name)
 	}
 
 	// Rules that unwrap the duration of a request keep their samples beside a bare number.

@@ -22,7 +22,12 @@ async function loadLikeness(query: string, anyError: string, start: number, end:
   const ask = (path: string, params: Record<string, string | number>) =>
     json<Answer>(`/loki/api/v1/${path}`, params, signal, 'Source=ui').then((answer) => answer.data.result[0]);
   const [steps, total, oldest, earlier, wider] = await Promise.all([
-    ask('query_range', { query: counted(start + step), start: ns(start + step), end: ns(end + step), step: step / 1e3 }),
+    ask('query_range', {
+      query: counted(start + step),
+      start: ns(start + step),
+      end: ns(end + step),
+      step: step / 1e3,
+    }),
     ask('query', { query: counted(end), time: ns(end) }),
     oneLine(start, end, 'forward'),
     oneLine(start - day, start, 'backward'),

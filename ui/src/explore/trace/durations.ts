@@ -104,7 +104,8 @@ const keyOf = (line: Timed) => `${line.who} ${line.duration?.field}`;
 // is guessed to be in milliseconds would leave no room for the seconds of its calls.
 function fittingAsSeconds(largest: Timed[], lines: Timed[], took: number[], units: Map<string, number>): Set<string> {
   // Fastify writes responseTime with a fraction, and the loggers of Node.js never write seconds under that name.
-  const isFraction = ({ duration }: Timed) => /\.|e-/i.test(duration?.value ?? '') && duration?.field !== 'responseTime';
+  const isFraction = ({ duration }: Timed) =>
+    /\.|e-/i.test(duration?.value ?? '') && duration?.field !== 'responseTime';
   const fractions = largest.filter((line) => lines.some((other) => keyOf(other) === keyOf(line) && isFraction(other)));
   // Long work shows its seconds by the differences between the numbers of nested calls.
   const nested = new Set(fractions.filter((line) => waited(line, second, lines)).map((line) => line.duration?.field));
