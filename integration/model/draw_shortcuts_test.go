@@ -127,6 +127,8 @@ func (d *drawer) storedColumns() {
 	d.askInPages(tenants[0], shopPages...)
 	d.resentAfterUpgrade()
 	d.askEach(member, tenants[0], plainPanels)
+	// Rounded timestamps answer these bounds in the blocks that have no entry near them.
+	d.askShop(member, tenants[0], "sum by (source) (count_over_time({app=~`.+`} [1m] offset 1ns))")
 	sliding := "quantile_over_time(0.9, {source=`logfmt`} | logfmt | unwrap n [5m]) by (source)"
 	q = &Query{Kind: kindRange, Tenant: tenants[0], Window: shopWindow, Text: sliding, Step: time.Minute}
 	d.add(Op{Kind: opAsk, Members: member, Query: q, N: 2})
@@ -163,6 +165,8 @@ func (d *drawer) largeBlocks() {
 				fmt.Sprintf("sum(count_over_time({source=`ids`} |= `%016x` [10m]))", d.Uint64()),
 				"sum(count_over_time({source=`words`} |= `refused` [10m]))",
 				"sum(count_over_time({source=`words`} |= `placed` |= `shipped` [10m]))",
+				"sum(count_over_time({source=`words`} | __search__=~`? REFUSED OR shipped` [10m]))",
+				"sum(count_over_time({source=`words`} | __search__=~`? -customer:*` [10m]))",
 				"sum(bytes_over_time({source=`words`} [1m]))",
 				"sum(count_over_time({source=`traced`} | trace=~`t1.*` [10m]))",
 				"{source=`pods`} | pod=`absent`",
