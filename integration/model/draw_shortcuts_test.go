@@ -128,7 +128,9 @@ func (d *drawer) storedColumns() {
 	d.resentAfterUpgrade()
 	d.askEach(member, tenants[0], plainPanels)
 	// Rounded timestamps answer these bounds in the blocks that have no entry near them.
-	d.askShop(member, tenants[0], "sum by (source) (count_over_time({app=~`.+`} [1m] offset 1ns))")
+	shifted := "sum by (source) (count_over_time({app=~`.+`} [30s] offset 1ns))"
+	q = &Query{Kind: kindRange, Tenant: tenants[0], Window: shopWindow, Text: shifted, Step: 30 * time.Second}
+	d.add(Op{Kind: opAsk, Members: member, Query: q, N: 1})
 	sliding := "quantile_over_time(0.9, {source=`logfmt`} | logfmt | unwrap n [5m]) by (source)"
 	q = &Query{Kind: kindRange, Tenant: tenants[0], Window: shopWindow, Text: sliding, Step: time.Minute}
 	d.add(Op{Kind: opAsk, Members: member, Query: q, N: 2})
