@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/pkg/logql/syntax"
 )
 
 // TestLogQLByExample pushes the lines of the page, and checks the result that it gives for each query.
@@ -27,7 +28,7 @@ func TestLogQLByExample(t *testing.T) {
 	require.Contains(t, run(strings.Split(page, "```")[1]), "card refused")
 
 	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| .* \\| ([\\d.]+)( lines?)? \\|$").FindAllStringSubmatch(page, -1)
-	require.Len(t, rows, strings.Count(page, "\n| `"))
+	require.Len(t, rows, strings.Count(page, "\n| `")-len(syntax.FunctionNames()))
 	for _, row := range rows {
 		query := strings.ReplaceAll(row[1], `\|`, "|")
 		want, err := strconv.ParseFloat(row[2], 64)

@@ -3,7 +3,6 @@ package querier
 import (
 	"logstore/internal/decbuf"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/logql/templatefunc"
 )
@@ -43,15 +42,25 @@ func (q *Querier) cacheKey(ids []string) string {
 // has another key. It refuses the part, which then runs elsewhere.
 // p is nil for a part of a request for volumes.
 func (q *Querier) partKey(ids []string, p engine.Request) string {
-	var levels pipeline.Levels
+	var query engine.Query
 	if p != nil {
-		levels = p.Common().Levels
+		query = p.Common()
 	}
-	key := meaning + q.cacheKey(ids) + levelsKey(ids, &levels)
+	key := meaningOf(query.Expr) + q.cacheKey(ids) + levelsKey(ids, &query.Levels)
 	if metric, ok := p.(engine.MetricRequest); ok && metric.Samples {
 		return "samples " + key // A member that ignores the request for samples would answer with quantiles.
 	}
 	return key
+}
+
+// meaningOf is meaning for one expression, which may be nil. Release 0.11.0 parses unwrap __timestamp__, but takes it
+// for a missing label. So it must neither run a part of such a query nor share its results. Other queries keep their
+// keys, and so their cached results and the help of that release. Functions need no mark: it cannot parse them.
+func meaningOf(expr syntax.Expr) string {
+	if syntax.UnwrapsTimestamp(expr) {
+		return meaning + " with timestamps"
+	}
+	return meaning
 }
 
 // readsClock reports whether the answer to an expression may be another one later, from the same data. Of a log query

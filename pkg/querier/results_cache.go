@@ -115,7 +115,7 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	}
 	h := sha256.New()
 	add := func(s string) { _, _ = h.Write(decbuf.AppendString(nil, s)) } // a hash takes everything
-	add(meaning)
+	add(meaningOf(r.query.Expr))
 	add(string(rune(extentsVersion))) // Members of two releases do not overwrite each other's values.
 	add(string(r.q.hidden(r.ids)))
 	add(labelpolicy.From(r.ctx).Text())

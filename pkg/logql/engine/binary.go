@@ -12,28 +12,33 @@ import (
 )
 
 // binary evaluates an operator and both its sides.
-func (e *evaluation) binary(ctx context.Context, expr *syntax.BinaryExpr) (*matrix, error) {
+func (e *evaluation) binary(ctx context.Context, expr *syntax.BinaryExpr) (operand, error) {
 	left, err := e.evaluate(ctx, expr.Left)
 	if err != nil {
-		return nil, err
+		return operand{}, err
 	}
 	right, err := e.evaluate(ctx, expr.Right)
 	if err != nil {
-		return nil, err
+		return operand{}, err
 	}
+	if err := e.q.acct.hold(int64(e.steps.n) * columnBytes * int64(left.columns()+right.columns())); err != nil {
+		return operand{}, err
+	}
+	if left.number && right.number {
+		return e.scalarOf(func(k int) float64 { return syntax.CalculateScalars(expr.Op, left.at(k), right.at(k)) }), nil
+	}
+	m, err := e.operate(expr, left, right)
+	return operand{matrix: m}, err
+}
+
+// operate applies an operator of which at least one side is a matrix.
+func (e *evaluation) operate(expr *syntax.BinaryExpr, left, right operand) (*matrix, error) {
 	op := operation{expr: expr, acct: &e.q.acct, cpu: e.q.cpu}
-	if err := op.acct.hold(int64(e.steps.n) * columnBytes * int64(left.columns()+right.columns())); err != nil {
-		return nil, err
-	}
 	switch {
-	case left.number && right.number:
-		// The parser folds these; an expression made by hand may have them.
-		m := constant(e.steps.n, right.value)
-		return op.scalar(m, left.value, true), nil
 	case left.number:
-		return op.scalar(right.matrix, left.value, true), nil
+		return op.scalar(right.matrix, left, true), nil
 	case right.number:
-		return op.scalar(left.matrix, right.value, false), nil
+		return op.scalar(left.matrix, right, false), nil
 	}
 	op.match = newMatching(expr.Matching)
 	if expr.Op == "or" && e.ordered(expr) { // The result shows the order of both sides, also of one without a sort.
@@ -51,8 +56,8 @@ func (e *evaluation) binary(ctx context.Context, expr *syntax.BinaryExpr) (*matr
 }
 
 func (o operand) columns() int {
-	if o.number {
-		return 0
+	if o.matrix == nil {
+		return boolToInt(o.values != nil)
 	}
 	return len(o.matrix.columns)
 }
@@ -78,14 +83,14 @@ func (o *operation) calculate(left, right, keep float64) (float64, bool) {
 }
 
 // scalar applies the operator to each value and a number, which is the left or the right operand.
-func (o *operation) scalar(m *matrix, number float64, numberLeft bool) *matrix {
+func (o *operation) scalar(m *matrix, number operand, numberLeft bool) *matrix {
 	out := newMatrix(m.steps)
 	for _, c := range m.all(o.cpu) {
 		to := out.newColumn(c.labels)
 		c.each(func(k int, v float64) {
-			left, right := v, number
+			left, right := v, number.at(k)
 			if numberLeft {
-				left, right = number, v
+				left, right = right, left
 			}
 			if r, ok := o.calculate(left, right, v); ok {
 				to.set(k, r)

@@ -27,7 +27,27 @@ type evaluation struct {
 type operand struct {
 	number bool
 	value  float64
+	// values, if it is set, has a number for each step in place of value.
+	values []float64
 	matrix *matrix
+}
+
+// at returns the number at step k.
+func (o operand) at(k int) float64 {
+	if o.values != nil {
+		return o.values[k]
+	}
+	return o.value
+}
+
+// asMatrix returns the matrix, or for a number one column without labels.
+func (o operand) asMatrix(steps int) *matrix {
+	if !o.number {
+		return o.matrix
+	}
+	m := constant(steps, o.value)
+	copy(m.columns[0].values, o.values)
+	return m
 }
 
 func (q *query) newEvaluation(expr syntax.SampleExpr, req *MetricRequest) (*evaluation, error) {
@@ -59,13 +79,10 @@ func (q *query) runMetric(ctx context.Context, expr syntax.SampleExpr, req *Metr
 	if err != nil {
 		return nil, err
 	}
-	if o.number {
-		if req.Instant {
-			return Scalar{T: model.FloorDiv(req.End, 1e6), V: o.value}, nil
-		}
-		o.matrix = constant(e.steps.n, o.value)
+	if o.number && req.Instant {
+		return Scalar{T: model.FloorDiv(req.End, 1e6), V: o.at(0)}, nil
 	}
-	return e.value(expr, o.matrix)
+	return e.value(expr, o.asMatrix(e.steps.n))
 }
 
 // value converts the matrix to the result of the query.
@@ -132,8 +149,8 @@ func (e *evaluation) evaluate(ctx context.Context, expr syntax.SampleExpr) (oper
 	switch expr := expr.(type) {
 	case *syntax.Literal:
 		return operand{number: true, value: expr.Value}, nil
-	case *syntax.Vector:
-		m = constant(e.steps.n, expr.Value)
+	case *syntax.Call:
+		return e.call(ctx, expr)
 	case *syntax.RangeAggregation:
 		m, err = e.rangeAggregation(ctx, expr)
 	case *syntax.VectorAggregation:
@@ -141,7 +158,7 @@ func (e *evaluation) evaluate(ctx context.Context, expr syntax.SampleExpr) (oper
 	case *syntax.LabelReplace:
 		m, err = e.labelReplace(ctx, expr)
 	case *syntax.BinaryExpr:
-		m, err = e.binary(ctx, expr)
+		return e.binary(ctx, expr)
 	default:
 		err = fmt.Errorf("cannot evaluate %T", expr)
 	}
@@ -154,10 +171,7 @@ func (e *evaluation) evaluateMatrix(ctx context.Context, expr syntax.SampleExpr)
 	if err != nil {
 		return nil, err
 	}
-	if o.number {
-		return constant(e.steps.n, o.value), nil
-	}
-	return o.matrix, nil
+	return o.asMatrix(e.steps.n), nil
 }
 
 // rangeAggregation runs a range aggregation, or returns the cached result of an equal one.

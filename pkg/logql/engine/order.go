@@ -26,12 +26,14 @@ func (e *evaluation) ordered(expr syntax.SampleExpr) bool {
 		}
 	case *syntax.LabelReplace:
 		return e.ordered(expr.Expr)
+	case *syntax.Call:
+		oneByOne := expr.Properties().Value != nil || expr.Func == syntax.FnLabelJoin
+		return oneByOne && len(expr.Args) > 0 && e.ordered(expr.Args[0])
 	case *syntax.BinaryExpr:
-		_, numberLeft := expr.Left.(*syntax.Literal)
 		switch {
 		case expr.Op == "or":
 			return e.ordered(expr.Left) || e.ordered(expr.Right)
-		case numberLeft, expr.Matching != nil && expr.Matching.Card == syntax.OneToMany:
+		case syntax.IsScalar(expr.Left), expr.Matching != nil && expr.Matching.Card == syntax.OneToMany:
 			return e.ordered(expr.Right)
 		}
 		return e.ordered(expr.Left)

@@ -105,7 +105,7 @@ func TestOperatorsEndWithTheirQuery(t *testing.T) {
 }
 
 func TestEndedQueryHasNoResult(t *testing.T) {
-	expr := &syntax.Vector{}
+	expr := &syntax.Call{Func: syntax.FnVector, Args: []syntax.SampleExpr{&syntax.Literal{}}}
 	req := MetricRequest{Instant: true, Precomputed: map[syntax.Expr]Matrix{expr: seriesOfOnePoint(5000)}}
 	require.Greater(t, checksOf(t, func(ctx context.Context) error {
 		_, err := (&query{common: Query{Expr: expr}}).run(ctx, req)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"logstore/pkg/logql/pipeline"
@@ -125,8 +126,16 @@ func Subexprs(expr syntax.SampleExpr) []Subexpr {
 		return Subexprs(e.Expr)
 	case *syntax.BinaryExpr:
 		return append(Subexprs(e.Left), Subexprs(e.Right)...)
+	case *syntax.Call:
+		var all []Subexpr
+		for _, arg := range e.Args {
+			all = append(all, Subexprs(arg)...)
+		}
+		return all
+	case *syntax.Literal, nil:
+		return nil
 	}
-	return nil
+	panic(fmt.Sprintf("BUG: cannot split %T", expr))
 }
 
 // rangeSubexpr is the subexpression of a range aggregation that stands alone.

@@ -21,15 +21,18 @@ func KeepsSeriesOf(query syntax.Expr, node syntax.SampleExpr) bool {
 	switch e := query.(type) {
 	case *syntax.VectorAggregation:
 		return (e.Op == syntax.OpSort || e.Op == syntax.OpSortDesc) && KeepsSeriesOf(e.Expr, node)
+	case *syntax.LabelReplace:
+		return false // It may give several series the same labels.
+	case *syntax.Call:
+		return keepsAllSeries(e) && KeepsSeriesOf(e.Args[0], node)
 	case *syntax.BinaryExpr:
 		if syntax.IsComparison(e.Op) && !e.ReturnBool {
 			return false
 		}
-		if _, ok := e.Left.(*syntax.Literal); ok {
+		if syntax.IsScalar(e.Left) {
 			return KeepsSeriesOf(e.Right, node)
 		}
-		_, withNumber := e.Right.(*syntax.Literal)
-		return (withNumber || e.Op == "or") && KeepsSeriesOf(e.Left, node)
+		return (syntax.IsScalar(e.Right) || e.Op == "or") && KeepsSeriesOf(e.Left, node)
 	}
 	return false
 }

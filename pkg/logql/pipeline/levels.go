@@ -135,6 +135,10 @@ func labelsReadBy(e syntax.Expr) (names []string) {
 		}
 	case *syntax.LabelReplace:
 		return []string{e.Src}
+	case *syntax.Call:
+		if e.Func == syntax.FnLabelJoin {
+			return e.Strings[2:]
+		}
 	}
 	return names
 }

@@ -181,7 +181,10 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 	p.filters = p.filterParts() | p.searches.parts()
 	p.boundsGuards = boundsGuards(stages)
 	p.searchedNames = namesSearchedBy(stages)
-	p.shape = p.columnShape()
+	// Columns run the stages once for all entries with equal values, which is wrong if the sample is an entry's time.
+	if !unwrap.IsTimestamp() {
+		p.shape = p.columnShape()
+	}
 	return nil
 }
 

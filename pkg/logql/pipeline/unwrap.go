@@ -12,10 +12,13 @@ type unwrap struct {
 	filters []condition
 	// conversion is the function around the label, if there is one.
 	conversion string
+	// timestamp is set if an entry without the label has its time as its value.
+	timestamp bool
 }
 
 func newUnwrap(u *syntax.Unwrap) (*unwrap, error) {
 	out := &unwrap{label: u.Label, conversion: u.Conversion, convert: conversions[u.Conversion]}
+	out.timestamp = u.IsTimestamp()
 	for _, f := range u.Filters {
 		c, err := newCondition(f)
 		if err != nil {
@@ -26,7 +29,7 @@ func newUnwrap(u *syntax.Unwrap) (*unwrap, error) {
 	return out, nil
 }
 
-// bind returns the function that reads the value of the current line. It returns false for a line without the label,
+// bind returns the function that reads the value of the current line. It returns false for a line without a value,
 // and for one that a filter drops.
 func (u *unwrap) bind(s *Stream) func() (float64, bool) {
 	sl := s.pin(u.label)
@@ -36,10 +39,16 @@ func (u *unwrap) bind(s *Stream) func() (float64, bool) {
 	}
 	return func() (float64, bool) {
 		text, _ := s.get(sl)
-		if text == "" {
+		var v float64
+		var err error
+		switch {
+		case text != "":
+			v, err = u.convert(text)
+		case u.timestamp:
+			v = Seconds(s.ts)
+		default:
 			return 0, false
 		}
-		v, err := u.convert(text)
 		if err != nil {
 			s.setError(errSample, truncate.Short(err.Error()))
 			v = 0

@@ -221,13 +221,13 @@ type BinaryExpr struct {
 	ReturnBool bool
 	// Matching is nil when none was written.
 	Matching *VectorMatching
+	// Scalar is set if both sides are scalars. It spares IsScalar a walk down each long chain of operators.
+	Scalar bool
 }
 
 type (
 	// Literal is a number.
 	Literal struct{ Value float64 }
-	// Vector is vector(number).
-	Vector struct{ Value float64 }
 	// LabelReplace is label_replace(expr, dst, replacement, src, regex).
 	LabelReplace struct {
 		Expr                         SampleExpr
@@ -240,14 +240,14 @@ func (*RangeAggregation) expr()  {}
 func (*VectorAggregation) expr() {}
 func (*BinaryExpr) expr()        {}
 func (*Literal) expr()           {}
-func (*Vector) expr()            {}
+func (*Call) expr()              {}
 func (*LabelReplace) expr()      {}
 
 func (*RangeAggregation) sampleExpr()  {}
 func (*VectorAggregation) sampleExpr() {}
 func (*BinaryExpr) sampleExpr()        {}
 func (*Literal) sampleExpr()           {}
-func (*Vector) sampleExpr()            {}
+func (*Call) sampleExpr()              {}
 func (*LabelReplace) sampleExpr()      {}
 
 func (*LineFilter) stage()       {}

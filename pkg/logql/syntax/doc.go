@@ -13,8 +13,8 @@
 //
 // Templates, patterns and JSON expressions are checked when package pipeline compiles the stages.
 //
-// The parser computes operations between number literals at once. So an expression without streams and without vector()
-// always becomes one Literal. A minus sign belongs to the literal after it, so -2^2 is 4.
+// The parser computes operations between number literals at once. So an expression without streams and without
+// functions always becomes one Literal. A minus sign belongs to the literal after it, so -2^2 is 4.
 //
 // All functions are pure and safe for concurrent use. An Expr is never changed after it was returned.
 package syntax

@@ -1,6 +1,9 @@
 package syntax
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // maxFormatWidth is the most characters that Format keeps on one line.
 const maxFormatWidth = 100
@@ -58,9 +61,28 @@ func formatExpr(b *strings.Builder, expr Expr, indent string) {
 			b.WriteString(",\n" + deeper + s)
 		}
 		b.WriteString("\n" + indent + ")")
+	case *Call:
+		formatCall(b, e, indent)
 	default:
 		b.WriteString(indent + expr.String())
 	}
+}
+
+func formatCall(b *strings.Builder, c *Call, indent string) {
+	if _, constant := c.Constant(); constant || len(c.Args) == 0 {
+		b.WriteString(indent + c.String())
+		return
+	}
+	deeper, before := deepen(indent), indent+c.Func+"(\n"
+	for _, arg := range c.Args {
+		b.WriteString(before)
+		formatExpr(b, arg, deeper)
+		before = ",\n"
+	}
+	for _, text := range c.Strings {
+		b.WriteString(before + deeper + strconv.Quote(text))
+	}
+	b.WriteString("\n" + indent + ")")
 }
 
 func formatRangeAggregation(b *strings.Builder, e *RangeAggregation, indent string) {

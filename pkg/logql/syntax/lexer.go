@@ -175,6 +175,11 @@ func (l *lexer) rangeBrackets() token {
 		return token{kind: tokBad, text: "range is not closed", hint: "expected ]"}
 	}
 	text := rest[1:n]
+	if length, _, hasStep := strings.Cut(text, ":"); hasStep {
+		if _, err := parseUnits(length); err == nil {
+			return token{kind: tokBad, text: errSubquery, hint: hintSubquery}
+		}
+	}
 	d, err := parseUnits(text)
 	if err != nil {
 		t := token{kind: tokBad, text: "range [" + clip(text) + "] holds no duration such as 5m or 1h30m"}

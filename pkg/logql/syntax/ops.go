@@ -47,10 +47,7 @@ var vectorOps = map[string]vectorOp{
 	OpApproxTopK: {param: true},
 }
 
-const (
-	fnLabelReplace = "label_replace"
-	fnVector       = "vector"
-)
+const fnLabelReplace = "label_replace"
 
 // binaryPrecedence is the precedence of each binary operator; only ^ is right-associative.
 var binaryPrecedence = map[string]int{

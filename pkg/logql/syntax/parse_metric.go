@@ -43,22 +43,16 @@ func (p *parser) parseExpr(outerPrecedence int) (SampleExpr, error) {
 
 // finishBinary checks a binary expression and folds it if both sides are numbers.
 func (p *parser) finishBinary(t token, expr *BinaryExpr) (SampleExpr, error) {
-	left, leftNumber := expr.Left.(*Literal)
-	right, rightNumber := expr.Right.(*Literal)
-	if IsSetOperator(expr.Op) && (leftNumber || rightNumber) {
+	if IsSetOperator(expr.Op) && (IsScalar(expr.Left) || IsScalar(expr.Right)) {
 		return nil, p.fail(t, "a number cannot stand beside "+expr.Op, "did you mean vector(number)?")
 	}
-	if !leftNumber || !rightNumber {
-		return expr, nil
+	left, leftNumber := expr.Left.(*Literal)
+	right, rightNumber := expr.Right.(*Literal)
+	if leftNumber && rightNumber {
+		return &Literal{Value: CalculateScalars(expr.Op, left.Value, right.Value)}, nil
 	}
-	v, keep := Calculate(expr.Op, left.Value, right.Value)
-	if IsComparison(expr.Op) {
-		v = 0
-		if keep {
-			v = 1
-		}
-	}
-	return &Literal{Value: v}, nil
+	expr.Scalar = IsScalar(expr.Left) && IsScalar(expr.Right)
+	return expr, nil
 }
 
 // parseBinaryModifier reads bool, on (...), ignoring (...), group_left (...) and group_right (...).
@@ -160,10 +154,10 @@ func (p *parser) parseSigned() (SampleExpr, error) {
 	return &Literal{Value: sign * t.number}, nil
 }
 
-// functions are the names of all functions.
-var functions = slices.Concat(RangeOpNames(), slices.Sorted(maps.Keys(vectorOps)), []string{fnLabelReplace, fnVector})
+// aggregations are the names of all functions that are no Call.
+var aggregations = slices.Concat(RangeOpNames(), slices.Sorted(maps.Keys(vectorOps)), []string{fnLabelReplace})
 
-// parseFunction reads a range or vector aggregation, label_replace or vector.
+// parseFunction reads a range or vector aggregation, label_replace or a Call.
 func (p *parser) parseFunction() (SampleExpr, error) {
 	t := p.peek()
 	name := strings.ToLower(t.text)
@@ -173,33 +167,32 @@ func (p *parser) parseFunction() (SampleExpr, error) {
 	if _, ok := vectorOps[name]; ok {
 		return p.parseVectorAggregation(name)
 	}
-	switch name {
-	case fnLabelReplace:
+	if name == fnLabelReplace {
 		return p.parseLabelReplace()
-	case fnVector:
-		return p.parseVector()
+	}
+	next := p.peekAt(1)
+	if _, ok := functions[name]; ok && next.is("(") {
+		return p.parseCall(name)
+	}
+	if next.is("(") || next.word("by") || next.word("without") {
+		return nil, p.fail(t, "unknown function "+clip(t.text), hintForCall(name))
 	}
 	if isMatchOp(p.peekAt(1)) && p.peekAt(2).kind == tokString {
 		return nil, p.fail(t, "matchers stand in braces", "did you mean {"+clip(t.text)+"=...}?")
 	}
-	hint := didYouMean(t.text, functions...)
-	if hint == "" && !p.peekAt(1).is("(") && len(t.text) <= 20 {
-		hint = `to find lines with this word, write {app="..."} |= "` + clip(t.text) + `"`
+	if _, ok := functions[name]; ok {
+		p.take()
+		return nil, p.unexpectedHint("write "+signature(name)+", or "+hintForWord(t.text), "(")
+	}
+	hint := didYouMean(t.text, aggregations...)
+	if hint == "" && len(t.text) <= 20 {
+		hint = hintForWord(t.text)
 	}
 	return nil, p.fail(t, "unknown function "+clip(t.text), hint)
 }
 
-func (p *parser) parseVector() (SampleExpr, error) {
-	p.take()
-	if err := p.expect("("); err != nil {
-		return nil, err
-	}
-	t := p.peek()
-	if t.kind != tokNumber {
-		return nil, p.unexpected("a number without a sign")
-	}
-	p.take()
-	return &Vector{Value: t.number}, p.expect(")")
+func hintForWord(word string) string {
+	return `to find lines with this word, write {app="..."} |= "` + clip(word) + `"`
 }
 
 func (p *parser) parseLabelReplace() (SampleExpr, error) {
@@ -243,7 +236,7 @@ func (p *parser) parseVectorOperand(function string) (SampleExpr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, ok := expr.(*Literal); ok {
+	if IsScalar(expr) {
 		return nil, p.fail(t, function+" takes a vector, not a number", "did you mean vector(number)?")
 	}
 	return expr, nil
@@ -275,6 +268,9 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 		return nil, err
 	}
 	if !p.startsLog() {
+		if last := p.tokens[len(p.tokens)-1]; last.kind == tokBad && last.text == errSubquery {
+			return nil, p.fail(last, "", "")
+		}
 		return nil, p.unexpected("a selector such as {app=\"web\"}")
 	}
 	parts, err := p.parseLogParts()

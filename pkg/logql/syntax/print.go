@@ -37,7 +37,7 @@ func (a *RangeAggregation) String() string  { return printExpr(a) }
 func (a *VectorAggregation) String() string { return printExpr(a) }
 func (e *BinaryExpr) String() string        { return printExpr(e) }
 func (l *Literal) String() string           { return printExpr(l) }
-func (v *Vector) String() string            { return printExpr(v) }
+func (c *Call) String() string              { return printExpr(c) }
 func (r *LabelReplace) String() string      { return printExpr(r) }
 
 func (s *printer) full() bool { return s.Len() > s.width }
@@ -84,12 +84,8 @@ func (s *printer) expr(expr Expr) {
 			s.WriteString("," + text)
 		}
 		s.WriteString(")")
-	case *Vector:
-		text := strconv.FormatFloat(e.Value, 'f', 6, 64)
-		if again, err := strconv.ParseFloat(text, 64); err != nil || again != e.Value || math.IsInf(again, 0) {
-			text = formatNumber(e.Value)
-		}
-		s.WriteString("vector(" + text + ")")
+	case *Call:
+		s.call(e)
 	case *Literal:
 		if math.IsNaN(e.Value) {
 			s.WriteString("(0 / 0)") // NaN, which folding can yield, as a calculation that yields it
@@ -97,6 +93,28 @@ func (s *printer) expr(expr Expr) {
 		}
 		s.WriteString(formatNumber(e.Value))
 	}
+}
+
+func (s *printer) call(c *Call) {
+	if v, ok := c.Constant(); ok { // Loki prints six decimals.
+		text := strconv.FormatFloat(v, 'f', 6, 64)
+		if again, err := strconv.ParseFloat(text, 64); err != nil || again != v || math.IsInf(again, 0) {
+			text = formatNumber(v)
+		}
+		s.WriteString("vector(" + text + ")")
+		return
+	}
+	s.WriteString(c.Func + "(")
+	for i, arg := range c.Args {
+		if i > 0 {
+			s.WriteString(",")
+		}
+		s.expr(arg)
+	}
+	for _, text := range c.Strings {
+		s.WriteString("," + strconv.Quote(text))
+	}
+	s.WriteString(")")
 }
 
 func (s *printer) param(v *float64) {

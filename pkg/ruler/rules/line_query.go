@@ -67,7 +67,11 @@ func conversionFilter(u *syntax.Unwrap) syntax.LabelFilter {
 	}
 	other := zero
 	other.Op = syntax.CompareNotEqual
-	return &syntax.OrFilter{Left: &other, Right: &zero}
+	converts := &syntax.OrFilter{Left: &other, Right: &zero}
+	if u.IsTimestamp() { // A line without this label has its time as its value.
+		return &syntax.OrFilter{Left: equals(u.Label, ""), Right: converts}
+	}
+	return converts
 }
 
 // namesError reports whether a filter asks more about the error of a line than whether there is one.

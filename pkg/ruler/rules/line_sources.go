@@ -2,6 +2,7 @@ package rules
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/grafana/regexp"
 	"github.com/prometheus/prometheus/model/labels"
@@ -33,6 +34,8 @@ func (d derivation) sources(expr syntax.Expr, sel selection) ([]lineSource, erro
 		return d.aggregationSources(e, sel)
 	case *syntax.LabelReplace:
 		return d.replacedSources(e, sel)
+	case *syntax.Call:
+		return d.callSources(e, sel)
 	case *syntax.BinaryExpr:
 		return d.binarySources(e, sel)
 	}
@@ -48,6 +51,8 @@ func countsLines(expr syntax.Expr) bool {
 		return countsLines(e.Expr)
 	case *syntax.LabelReplace:
 		return countsLines(e.Expr)
+	case *syntax.Call:
+		return len(e.Args) > 0 && !e.Properties().Absence && countsLines(e.Args[0])
 	case *syntax.BinaryExpr:
 		return countsLines(e.Left) || e.Op != "unless" && countsLines(e.Right)
 	}
@@ -99,34 +104,68 @@ func (d derivation) aggregationSources(e *syntax.VectorAggregation, sel selectio
 	return d.sources(e.Expr, sel)
 }
 
-func (d derivation) replacedSources(e *syntax.LabelReplace, sel selection) ([]lineSource, error) {
-	if !sel.dependsOn(e.Dst) {
-		return d.sources(e.Expr, sel)
+// callSources returns the lines of a function's first argument. The scalars behind that argument are thresholds.
+func (d derivation) callSources(e *syntax.Call, sel selection) (_ []lineSource, err error) {
+	if e.Properties().Drops != nil {
+		if sel, err = d.explicit(e, sel); err != nil {
+			return nil, err
+		}
 	}
+	switch e.Func {
+	case syntax.FnScalar: // Whichever series the scalar has met, it stands for its whole operand.
+		sel = selectLike(syntax.Grouping{}, labels.EmptyLabels())
+	case syntax.FnLabelJoin:
+		dst, separator, srcs := e.Strings[0], e.Strings[1], e.Strings[2:]
+		return d.relabelledSources(e.Args[0], sel, dst, srcs, func(series labels.Labels) string {
+			values := make([]string, len(srcs))
+			for i, src := range srcs {
+				values[i] = series.Get(src)
+			}
+			return strings.Join(values, separator)
+		})
+	}
+	return d.sources(e.Args[0], sel)
+}
+
+func (d derivation) replacedSources(e *syntax.LabelReplace, sel selection) ([]lineSource, error) {
 	re, err := regexp.Compile("^(?:" + e.Regex + ")$")
 	if err != nil {
 		return nil, err
 	}
-	// The operand may have more series than a query may return, so only the labels that matter are asked for.
-	needed := syntax.Grouping{Without: sel.grouping.Without, Labels: slices.Clone(sel.grouping.Labels)}
-	if needed.Without {
-		needed.Labels = slices.DeleteFunc(needed.Labels, func(name string) bool { return name == e.Src })
-	} else if !sel.dependsOn(e.Src) {
-		needed.Labels = append(needed.Labels, e.Src)
-	}
-	groups := &syntax.VectorAggregation{Op: syntax.OpCount, Grouping: &needed, Expr: e.Expr}
-	below, err := d.matching(groups, func(series labels.Labels) bool {
+	return d.relabelledSources(e.Expr, sel, e.Dst, []string{e.Src}, func(series labels.Labels) string {
 		src := series.Get(e.Src)
 		if match := re.FindStringSubmatchIndex(src); match != nil {
-			value := string(re.ExpandString(nil, e.Replacement, src, match))
-			series = labels.NewBuilder(series).Set(e.Dst, value).Labels()
+			return string(re.ExpandString(nil, e.Replacement, src, match))
 		}
-		return sel.has(series)
+		return series.Get(e.Dst)
+	})
+}
+
+// relabelledSources returns the sources of an operand in whose series a function sets the label dst. value returns the
+// new value, which depends on the labels srcs.
+func (d derivation) relabelledSources(
+	operand syntax.SampleExpr, sel selection, dst string, srcs []string, value func(labels.Labels) string,
+) ([]lineSource, error) {
+	if !sel.dependsOn(dst) {
+		return d.sources(operand, sel)
+	}
+	// The operand may have more series than a query may return, so only the labels that matter are asked for.
+	needed := syntax.Grouping{Without: sel.grouping.Without, Labels: slices.Clone(sel.grouping.Labels)}
+	for _, src := range srcs {
+		if needed.Without {
+			needed.Labels = slices.DeleteFunc(needed.Labels, func(name string) bool { return name == src })
+		} else if !slices.Contains(needed.Labels, src) {
+			needed.Labels = append(needed.Labels, src)
+		}
+	}
+	groups := &syntax.VectorAggregation{Op: syntax.OpCount, Grouping: &needed, Expr: operand}
+	below, err := d.matching(groups, func(series labels.Labels) bool {
+		return sel.has(labels.NewBuilder(series).Set(dst, value(series)).Labels())
 	})
 	if err != nil {
 		return nil, err
 	}
-	return d.sources(e.Expr, below.below(needed))
+	return d.sources(operand, below.below(needed))
 }
 
 // binarySources returns the lines of both sides of a sum or a union. Of other operators it returns the lines of the
@@ -163,10 +202,8 @@ func (d derivation) unitedOperands(e *syntax.BinaryExpr, sel selection) (left, r
 
 // matchedOperands returns the selections of both sides of any operator but or.
 func (d derivation) matchedOperands(e *syntax.BinaryExpr, sel selection) (left, right selection, err error) {
-	_, leftIsNumber := e.Left.(*syntax.Literal)
-	_, rightIsNumber := e.Right.(*syntax.Literal)
-	if leftIsNumber || rightIsNumber {
-		if syntax.IsComparison(e.Op) && !e.ReturnBool {
+	if syntax.IsScalar(e.Left) || syntax.IsScalar(e.Right) {
+		if syntax.IsComparison(e.Op) && !e.ReturnBool && !e.Scalar {
 			sel, err = d.explicit(e, sel)
 		}
 		return sel, sel, err

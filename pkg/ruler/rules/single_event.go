@@ -95,6 +95,8 @@ func positiveWindow(expr syntax.Expr, onlyCounts bool) time.Duration {
 		return positiveWindow(e.Expr, onlyCounts)
 	case *syntax.LabelReplace:
 		return positiveWindow(e.Expr, onlyCounts)
+	case *syntax.Call:
+		return 0 // A function may make anything of a positive value, as floor and ln do.
 	case *syntax.BinaryExpr:
 		switch {
 		case e.Op == "or", e.Op == "+":

@@ -48,8 +48,8 @@ func answersWithoutLines(expr syntax.Expr) bool {
 		switch part := part.(type) {
 		case *syntax.LogQuery:
 			selects = true
-		case *syntax.Vector:
-			invents = true
+		case *syntax.Call:
+			invents = invents || part.Properties().Value == nil || len(part.Args) == 0
 		case *syntax.RangeAggregation:
 			invents = invents || part.Properties().Absence
 		}

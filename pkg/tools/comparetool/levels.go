@@ -173,6 +173,8 @@ func splitsByLevel(expr syntax.Expr, mergedBy string) bool {
 		return splitsByLevel(e.Left, "") || splitsByLevel(e.Right, "")
 	case *syntax.LabelReplace:
 		return splitsByLevel(e.Expr, mergedBy)
+	case *syntax.Call:
+		return slices.ContainsFunc(e.Args, func(arg syntax.SampleExpr) bool { return splitsByLevel(arg, "") })
 	}
 	return false
 }

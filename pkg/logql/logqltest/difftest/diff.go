@@ -141,9 +141,11 @@ func DiffMetric(entries []refeval.Entry, p Params, answer Answer) string {
 		// Which of equal values are kept may depend on their last digits.
 		want, got = ranks(want), ranks(got)
 	}
+	// One line more or less moves a time by too small a part of the seconds since 1970.
+	ofTimes := syntax.UnwrapsTimestamp(expr)
 	for key, w := range want {
 		g, ok := got[key]
-		if !ok || !near(w, g) {
+		if !ok || !near(w, g) || (ofTimes && math.Abs(w-g) > 1e-6+1e-14*math.Abs(w) && math.Abs(w) < 1e10) {
 			return fmt.Sprintf("%s: want %v, got %v %v\n all that is wanted: %v\n all there is: %v", key, w, g, ok, clip(want), clip(got))
 		}
 		delete(got, key)

@@ -88,7 +88,9 @@ func (s *Scene) FewerSeries() string {
 	for range s.IntN(3) {
 		q = fmt.Sprintf(s.Of("sum by (y) (%s)", "max by (pod) (%s)", "avg without (x) (%s)", "count(%s)", "sort(%s)",
 			"(%s > 1)", "(2 < %s)", "(%s > bool 1)", "(%s / 0)", "(%s or vector(0))", "(vector(0) or on () %s)",
-			"(%s and vector(1))", "(%s unless on () vector(1))", "(%s + vector(1))", "topk(1, %s)"), q)
+			"(%s and vector(1))", "(%s unless on () vector(1))", "(%s + vector(1))", "topk(1, %s)",
+			"ln(%s)", "(time() - %s)", "(%s > time())", "clamp(%s, 0, 1)", "clamp(%s, 1, 0)", "clamp(%s, time(), 1)",
+			"absent(%s)", "vector(scalar(%s))", "clamp_min(vector(1), scalar(%s))"), q)
 	}
 	return q
 }

@@ -404,7 +404,7 @@ func (r Random) MetricQuery(depth int) string {
 	if r = r.about(); r.IntN(12) == 0 {
 		return r.threshold()
 	}
-	return r.metricQuery(depth)
+	return r.withFunctions(r.metricQuery(depth))
 }
 
 func (r Random) metricQuery(depth int) string {

@@ -69,6 +69,10 @@ func NamesLevel(query syntax.Expr) bool {
 			}
 		case *syntax.LabelReplace:
 			read = append(read, e.Src)
+		case *syntax.Call:
+			if e.Func == "label_join" {
+				read = append(read, e.Strings[2:]...)
+			}
 		}
 	})
 	return strings.Contains(strings.Join(read, " "), logline.DetectedLevel)

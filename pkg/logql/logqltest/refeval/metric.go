@@ -113,6 +113,9 @@ func (q *Metric) take(agg *syntax.RangeAggregation, around *syntax.Grouping) []t
 // unwrap returns the value of a label, if the sample has one.
 func (l *Line) unwrap(u *syntax.Unwrap) (float64, bool) {
 	text := l.Labels[u.Label]
+	if text == "" && u.Label == "__timestamp__" && u.Conversion == "" {
+		text = big.NewRat(l.time, 1e9).FloatString(9)
+	}
 	if text == "" {
 		return 0, false
 	}

@@ -16,8 +16,8 @@ func (q *Metric) At(expr syntax.SampleExpr, at int64) (out []Sample, isNumber bo
 	switch e := expr.(type) {
 	case *syntax.Literal:
 		return []Sample{{Value: e.Value}}, true, nil
-	case *syntax.Vector:
-		return []Sample{{Value: e.Value}}, false, nil
+	case *syntax.Call:
+		return q.call(e, at)
 	case *syntax.RangeAggregation:
 		out, err = q.window(e, at, nil)
 		return out, false, err
@@ -39,6 +39,9 @@ func (q *Metric) At(expr syntax.SampleExpr, at int64) (out []Sample, isNumber bo
 		right, rightNumber, err := q.At(e.Right, at)
 		if err != nil {
 			return nil, false, err
+		}
+		if leftNumber && rightNumber { // Two numbers are compared as with bool.
+			e = &syntax.BinaryExpr{Op: e.Op, Left: e.Left, Right: e.Right, ReturnBool: true}
 		}
 		if leftNumber || rightNumber {
 			return withNumber(e, left, right, leftNumber), leftNumber && rightNumber, nil
@@ -182,7 +185,7 @@ func withNumber(e *syntax.BinaryExpr, left, right []Sample, leftNumber bool) []S
 				s = b
 			}
 			if v, ok := calculate(e, a.Value, b.Value, s.Value); ok {
-				out = append(out, Sample{s.Labels, v, s.Counted})
+				out = append(out, Sample{s.Labels, v, counted(e, a, b)})
 			}
 		}
 	}
@@ -206,6 +209,8 @@ func readsLines(expr syntax.SampleExpr) bool {
 		return readsLines(e.Expr)
 	case *syntax.LabelReplace:
 		return readsLines(e.Expr)
+	case *syntax.Call:
+		return e.Func != "absent" && len(e.Args) > 0 && readsLines(e.Args[0])
 	}
 	agg, ok := expr.(*syntax.RangeAggregation)
 	return ok && agg.Op != syntax.OpAbsentOverTime
