@@ -272,6 +272,22 @@ def weeks_load(run: Run, args: argparse.Namespace) -> None:
     measure(store, "weeks, cold", "copy-readahead tiny-chunks", questions, cold=True)
 
 
+def ages_load(run: Run, args: argparse.Namespace) -> None:
+    """The time since each application last logged, beside a count, over a month of weeks.py."""
+    store, days = Switchable(run, args, settings=weeks.SETTINGS), 30
+    store.start()
+    weeks.fill(store, [], argparse.Namespace(days=days, runs=40, pods=args.pods or 12, lines=4000 * args.scale))
+    store.stop()
+    weeks.compact(store)
+    store.start()
+    age = f"time() - max_over_time({ALL} | unwrap __timestamp__ [{days}d]) by (app)"
+    count = f"sum by (app) (count_over_time({ALL} [{days}d]))"
+    questions = store.questions([Question(name, "number", days * weeks.DAY, logql, "")
+                                 for name, logql in (("age", age), ("count", count))], weeks.END)
+    measure(store, "ages", "time-bounds", questions)
+    measure(store, "ages, cold", "time-bounds", questions, cold=True)
+
+
 LOADS = {
     "cluster": cluster_load,
     "recent": recent_load,
@@ -279,6 +295,7 @@ LOADS = {
     "page": page_load,
     "export": export_load,
     "weeks": weeks_load,
+    "ages": ages_load,
 }
 
 

@@ -47,6 +47,9 @@ type Needs struct {
 	Additive bool
 	// Extreme is set if only the least or the greatest sample matters.
 	Extreme bool
+	// TimeBound is set if, besides, the samples are timestamps and no stage reads a line. It returns the bound that
+	// stands for all entries from first to last. ok is false if several buckets may want some of them.
+	TimeBound func(first, last int64) (ts int64, ok bool)
 	// ExactTimes is set if a sample needs its timestamp, and not just its bucket.
 	ExactTimes bool
 	// OneSeries reports whether all entries of a stream belong to one series, with or without metadata.

@@ -61,7 +61,7 @@ func New(needs Needs) *Planner {
 	p.planWords()
 
 	switch {
-	case needs.Columns != nil || p.metadataOnly:
+	case needs.Columns != nil || p.metadataOnly || needs.TimeBound != nil:
 	case needs.Detail == Entries:
 		p.alwaysLines = Returned
 	case needs.Detail == Samples && needs.Pipeline.Columnar() == nil:
@@ -89,7 +89,7 @@ func finest(bounds []int64) int64 {
 // UsesSkipIndexes reports whether the query loads the skip indexes of all its chunks.
 func (p *Planner) UsesSkipIndexes() bool {
 	hasParts := p.fields != 0 || p.filters != 0 || p.wordParts != 0 || p.compares
-	return p.needs.Detail != Samples || p.metadataOnly || hasParts
+	return p.needs.Detail != Samples || p.metadataOnly || p.needs.TimeBound != nil || hasParts
 }
 
 // wantsIndex reports whether the block index of a chunk could spare reads.
@@ -225,7 +225,7 @@ func (p *Planner) parts(c *Chunk) skipindex.Parts {
 	switch {
 	case p.needs.Detail == Fields:
 		return skipindex.Columns | skipindex.FieldCatalogue
-	case p.needs.Detail == Sizes || p.metadataOnly || p.surrounds(c):
+	case p.needs.Detail == Sizes || p.metadataOnly || p.needs.TimeBound != nil || p.surrounds(c):
 		return p.filters | skipindex.Columns
 	}
 	return p.filters
@@ -234,6 +234,11 @@ func (p *Planner) parts(c *Chunk) skipindex.Parts {
 // sufficientParts returns a subset of the query's parts that is likely to answer all blocks of a chunk.
 func (p *Planner) sufficientParts(in *chunkFacts) (parts skipindex.Parts, ok bool) {
 	c, predicates := in.chunk, in.predicates
+	if p.needs.TimeBound != nil {
+		// The names of metadata are among the columns. Only a chunk that is known to have none can do without them.
+		stats := c.Sizes(logql.BlockStats)
+		return p.filters, stats.Exact() && stats.MetaBytes == 0
+	}
 	if p.needs.Extreme && p.inOneBucket(c.First, c.Last) && p.MaySummarize(in.stream) {
 		// Bounds mostly leave some blocks of a comparison, but rarely of a least or greatest value.
 		return pipeline.BoundsParts, true

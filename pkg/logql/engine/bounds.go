@@ -24,6 +24,9 @@ func (s *scan) summarizeStream(w *worker, st *stream) {
 // addSummary adds a block that lies in one bucket by the bounds of a field. It reports false, having added nothing, if
 // the lines must be read.
 func (w *worker) addSummary(b *binding, s *blockplan.Step) bool {
+	if w.timeBound != nil {
+		return w.addTimeBound(b, s)
+	}
 	j, summary, r := w.buckets.index(s.First), &s.Summary, &w.columns
 	if !w.buckets.wanted(j) {
 		return true

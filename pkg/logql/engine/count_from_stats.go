@@ -12,7 +12,7 @@ import (
 // over much recent data these are few or none, so that workers have nothing to do.
 func (s *scan) count(ctx context.Context, w *worker, streams []*stream) ([]*stream, error) {
 	counts := s.planner.CountsChunks()
-	if !counts && s.fields == nil {
+	if !counts && s.fields == nil && s.timeBound == nil {
 		return streams, nil
 	}
 	defer w.slot.Release()

@@ -145,9 +145,9 @@ func rangeSubexpr(e *syntax.RangeAggregation) Subexpr {
 	}
 	switch e.Properties().Parts {
 	case syntax.PartsMin:
-		return Subexpr{Expr: e, At: e, Combine: CombineMin, Per: 1, Window: e}
+		return Subexpr{Expr: e, At: e, Combine: CombineMin, Per: 1, Window: sliceable(e, e.Grouping)}
 	case syntax.PartsMax:
-		return Subexpr{Expr: e, At: e, Combine: CombineMax, Per: 1, Window: e}
+		return Subexpr{Expr: e, At: e, Combine: CombineMax, Per: 1, Window: sliceable(e, e.Grouping)}
 	case syntax.PartsAverage:
 		return Subexpr{Expr: e, At: e, Combine: CombineAverage, Per: 1}
 	}
@@ -226,9 +226,9 @@ func spanningSubexprs(e *syntax.VectorAggregation) []Subexpr {
 		return Subexprs(e.Expr)
 	}
 	part := rangeSubexpr(inner)
-	switch pushdownOf(e, false).placement {
+	switch pushed := pushdownOf(e, false); pushed.placement {
 	case mergedInScan:
-		part.Expr, part.At = e, e
+		part.Expr, part.At, part.Window = e, e, sliceable(inner, pushed.group)
 	case nestedInScan:
 		if part.Window == nil || slices.ContainsFunc(inner.Query.Stages, extractsAll) {
 			part = Subexpr{Expr: e, At: e, Combine: CombineNone, Per: 1}

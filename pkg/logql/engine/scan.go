@@ -21,6 +21,8 @@ type scan struct {
 	fields *blockplan.ColumnSource
 	// lengths is set if the samples are the lengths of the lines.
 	lengths bool
+	// timeBound is nil unless the bounds of blocks may answer the scan (time_bounds.go).
+	timeBound func(first, last int64) (ts int64, ok bool)
 	// early is nil unless the scan may end at a checkpoint.
 	early *earlyEnd
 	// maxSeries, unless it is 0, is the number of series beyond which the scan fails (series_limit.go).
@@ -41,6 +43,7 @@ func (q *query) newScan(ctx context.Context, plan *rangePlan, b *buckets) *scan 
 		fields:  blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.pins, q.builds),
 		lengths: plan.pipe.ValueIsLength(),
 	}
+	s.timeBound = timeBoundOf(plan, b)
 	first, last := b.span()
 	s.planner = blockplan.New(blockplan.Needs{
 		Pins:       q.pins,
@@ -54,6 +57,7 @@ func (q *query) newScan(ctx context.Context, plan *rangePlan, b *buckets) *scan 
 		Bounds:     b.bounds,
 		Additive:   plan.additive,
 		Extreme:    plan.extreme,
+		TimeBound:  s.timeBound,
 		ExactTimes: plan.timed,
 		OneSeries:  plan.fixed,
 	})
