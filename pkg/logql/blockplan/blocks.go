@@ -183,6 +183,9 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 	if !b.Unique {
 		return Lines, Undescribed
 	}
+	if p.needs.TimeBound != nil {
+		return Lines, p.whyNoTimeBound(b)
+	}
 	if !p.metadataOnly && !p.usesColumns(s) {
 		return Lines, p.needs.Columns.whyMissing()
 	}
