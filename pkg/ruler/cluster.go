@@ -171,12 +171,20 @@ func (m *Cluster) AllStatus(ctx context.Context) ([]rules.GroupStatus, []string,
 // the context.
 func (m *Cluster) gatherStatus(ctx context.Context, id string) (groups []rules.GroupStatus, unanswered []string) {
 	groups = m.Status(id)
+	// A member of 0.11.0 may evaluate these groups too, but finds no timestamps. Its evaluation must not hide ours.
+	ours := map[[2]string]bool{}
+	for _, g := range groups {
+		if slices.ContainsFunc(g.Rules, func(r rules.RuleStatus) bool { return unwrapsTimestamp(r.Query) }) {
+			ours[[2]string{g.File, g.Name}] = true
+		}
+	}
+	isOurs := func(g rules.GroupStatus) bool { return ours[[2]string{g.File, g.Name}] }
 	for _, other := range callStatus.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{}) {
 		if other.Err != nil {
 			unanswered = append(unanswered, fmt.Sprintf("member %s: %v", other.Member.ID, other.Err))
 			continue
 		}
-		groups = append(groups, other.Value...)
+		groups = append(groups, slices.DeleteFunc(other.Value, isOurs)...)
 	}
 	return MergeStatus(groups), unanswered
 }

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -46,6 +48,9 @@ func (l *loaded) fingerprints() (map[string]string, error) {
 				if err != nil {
 					return nil, err
 				}
+				if slices.ContainsFunc(e.group.Rules, func(r rules.Rule) bool { return unwrapsTimestamp(r.Expr) }) {
+					text = append(text, "with timestamps"...)
+				}
 				texts = append(texts, string(text))
 			}
 			slices.Sort(texts)
@@ -56,4 +61,15 @@ func (l *loaded) fingerprints() (map[string]string, error) {
 		out[id] = hex.EncodeToString(h.Sum(nil)[:16])
 	}
 	return out, nil
+}
+
+// unwrapsTimestamp reports whether release 0.11.0 may accept a rule, and yet take its timestamps for a missing label.
+// Such a rule gets another hash than in that release. So the members warn that their rules differ, and this one does
+// not leave the group to an owner that would miss its alerts.
+func unwrapsTimestamp(query string) bool {
+	if !strings.Contains(query, syntax.TimestampLabel) {
+		return false
+	}
+	expr, err := syntax.Parse(query)
+	return err == nil && syntax.UnwrapsTimestamp(expr)
 }
