@@ -30,7 +30,7 @@ Loki and Grafana, Grafana's alert provisioning, and the listings of the rules AP
     different   the answers differ in another way
     failed      a store has answered with an error
     incomplete  an answer has a warning
-    untested    a store without lines would give the same answer, or both stores reject the query
+    untested    a store without lines would give the same answer, both stores reject the query, or Loki lacks a function
     skipped     the query cannot be read, or a variable has no value
 
 Of a log query, the newest -limit lines are compared, and the number of all lines. If a query depends on detected_level,

@@ -77,6 +77,10 @@ func (j *judge) compare(ctx context.Context, q query) Result {
 
 	loki, logstore := j.ask(ctx, j.loki, q), j.ask(ctx, j.logstore, q)
 	r.Loki, r.Logstore = sideOf(loki), sideOf(logstore)
+	if lacked := lackedByLoki(q, loki, logstore); lacked != "" {
+		r.Verdict, r.Note = Untested, "Loki lacks "+lacked
+		return r
+	}
 	switch {
 	case loki.rejected() && logstore.rejected():
 		r.Verdict, r.Note = Untested, "both stores reject the query"
