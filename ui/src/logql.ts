@@ -2,12 +2,13 @@
 // is the one that Grafana's editor uses, so both accept the same.
 import { parser, Identifier, LogExpr, LogQL, LogRangeExpr, Matcher, MetricExpr, PipelineExpr, Selector } from '@grafana/lezer-logql';
 import type { SyntaxNode, Tree } from '@lezer/common';
+import { withoutCalls } from './functions';
 import { isSearch } from './search/terms';
 
 // The grammar lacks approx_count_distinct(field, range). It has the shape of quantile_over_time(number, range), which
 // takes its place with the same length, so that all positions stay.
 const distinct = /\bapprox_count_distinct\s*\(\s*\w+\s*,/g;
-export const forGrammar = (text: string) => text.replace(distinct, (call) => 'quantile_over_time(0,'.padEnd(call.length));
+export const forGrammar = (text: string) => withoutCalls(text).replace(distinct, (call) => 'quantile_over_time(0,'.padEnd(call.length));
 
 export const parse = (text: string): Tree => parser.parse(forGrammar(text));
 

@@ -1,4 +1,5 @@
 // What a metric query shows, in a few words. Where that is not plain, the query speaks for itself.
+import { hasCalls } from '../../functions';
 import { type RangeOpName, rangeOpsIn } from '../../rangeops';
 
 const functions: Record<RangeOpName, string> = {
@@ -12,7 +13,7 @@ const nth = (n: number) => `${n}${n % 10 === 1 && n % 100 !== 11 ? 'st' : n % 10
 export function titleOf(query: string): string {
   const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '""');
   const calls = rangeOpsIn(text);
-  if (calls.length !== 1 || /[)\]]\s*(?:[-+*/%^]|[<>=!]=|[<>]|and\b|or\b|unless\b)/.test(text)) return '';
+  if (calls.length !== 1 || hasCalls(query) || /[)\]]\s*(?:[-+*/%^]|[<>=!]=|[<>]|and\b|or\b|unless\b)/.test(text)) return '';
   const unwrap = /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(text)?.[1] ?? /approx_count_distinct\s*\(\s*(\w+)/.exec(text)?.[1] ?? '';
   const share = /quantile_over_time\s*\(\s*([\d.]+)/.exec(text)?.[1];
   const what = share ? (Number(share) === 0.5 ? 'Median of' : `${nth(Math.round(Number(share) * 1000) / 10)} percentile of`) : unwrap && calls[0] === 'rate' ? 'Sum per second of' : functions[calls[0]];

@@ -4,6 +4,7 @@ import type { EditorView } from '@codemirror/view';
 import { detectedFields, labelNames, labelValues } from '../../api';
 import { readChanged, type Row } from '../../changed/read';
 import { acrossLevels } from './kinds';
+import { callPattern, functions as ofPromQL } from '../../functions';
 import { logPart } from '../../logql';
 import { rangeOpNames, rangeOps } from '../../rangeops';
 import { logqlOf } from '../../search/refine';
@@ -18,7 +19,10 @@ import type { Scope } from './props';
 const call = (label: string, detail: string): Completion => ({ label, detail, type: 'function', apply: label + '(' });
 const range = rangeOpNames.filter((n) => !rangeOps[n].field).map((n) => call(n, 'over a range'));
 const vector = 'sum avg min max count stddev stdvar topk bottomk sort sort_desc'.split(' ').map((n) => call(n, 'aggregate series'));
-const other = [call('approx_count_distinct', 'distinct values of a field: (field, {…} [5m])'), call('label_replace', 'set a label from a regular expression'), call('vector', 'a constant series')];
+const other = [call('approx_count_distinct', 'distinct values of a field: (field, {…} [5m])'), call('label_replace', 'set a label from a regular expression')];
+const calls = Object.entries(ofPromQL).map(([name, f]) => call(name, `${f.signature.slice(name.length)} ${f.summary}`));
+// Until it has a selector, such a text would run as a search. But LogQL is the likelier way to go on.
+const beginsWithCall = new RegExp(`^${callPattern}`);
 const stages: Completion[] = [
   ['json', 'labels from JSON'], ['logfmt', 'labels from key=value'], ['pattern', 'labels from a pattern'], ['regexp', 'labels from named groups'], ['unpack', 'labels packed by Promtail'],
   ['line_format', 'rewrite the line'], ['label_format', 'rename or compute labels'], ['drop', 'remove labels'], ['keep', 'keep only these labels'],
@@ -45,7 +49,7 @@ const matcher = (name: string) => (view: EditorView, c: Completion, from: number
 // whole replaces all that is written.
 const whole = (query: string) => (view: EditorView, c: Completion) => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: query }, selection: { anchor: query.length }, annotations: pickedCompletion.of(c) });
 
-const functions = [...range, ...vector, ...other];
+const functions = [...range, ...vector, ...other, ...calls];
 
 // words completes a search. Plain words are also offered as a phrase, and as the patterns of the lines that have them. A first word
 // may be the beginning of a function.
@@ -106,7 +110,7 @@ export function completion(scope: () => Scope) {
     const { start, end } = scope();
     const all = ctx.state.doc.toString().trim();
     const inside = openSelector(before);
-    if (inside === null && (isSearch(all) || (!all && ctx.explicit))) return words(all, scope(), ctx);
+    if (inside === null && ((isSearch(all) && !beginsWithCall.test(all)) || (!all && ctx.explicit))) return words(all, scope(), ctx);
     if (inside !== null) {
       const value = /([A-Za-z_][\w]*)\s*(=~|!~|!=|=)\s*"([^"]*)$/.exec(inside);
       if (value) {
@@ -135,6 +139,7 @@ export function completion(scope: () => Scope) {
       const fields = query ? await once(`f ${query}`, () => detectedFields(query, start, end)).catch(() => []) : [];
       return { from, options: [...stages, ...fields.map((f) => ({ ...text(f.label, f.type), type: 'property' }))], validFor: /^\w*$/ };
     }
+    if (/\|\s*unwrap$/.test(left)) return { from, options: [{ label: '__timestamp__', detail: 'the time of the line, in seconds', type: 'property' }], validFor: /^\w*$/ };
     const grouping = /\b(by|without|on|ignoring|group_left|group_right)\s*\([^)]*$/.test(left + '(') && /\b(by|without|on|ignoring|group_left|group_right)\s*\([^)]*$/.test(before);
     if (grouping) {
       const names = await once('n ', () => labelNames(start, end));

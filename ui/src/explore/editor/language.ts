@@ -4,6 +4,7 @@ import { linter, type Diagnostic } from '@codemirror/lint';
 import { Decoration, MatchDecorator, ViewPlugin } from '@codemirror/view';
 import { styleTags, tags as t } from '@lezer/highlight';
 import { parser } from '@grafana/lezer-logql';
+import { callPattern } from '../../functions';
 import { firstError } from '../../logql';
 import { isSearch } from '../../search/terms';
 import { LokiError, request } from '../../api';
@@ -30,10 +31,10 @@ const style = HighlightStyle.define([
 
 const language = LRLanguage.define({ name: 'logql', parser: parser.configure({ props: [highlighting] }), languageData: { closeBrackets: { brackets: ['(', '[', '{', '"', '`'] }, commentTokens: { line: '#' } } });
 
-// The grammar lacks this function, so it gets its colour by its name.
-const distinct = new MatchDecorator({ regexp: /\bapprox_count_distinct\b/g, decoration: Decoration.mark({ class: 'tok-call' }) });
+// The grammar lacks these functions, so they get their colour by their names.
+const lacked = new MatchDecorator({ regexp: new RegExp(`\\bapprox_count_distinct\\b|${callPattern}`, 'g'), decoration: Decoration.mark({ class: 'tok-call' }) });
 const ownFunctions = ViewPlugin.define(
-  (view) => ({ marks: distinct.createDeco(view), update(u) { this.marks = distinct.updateDeco(u, this.marks); } }),
+  (view) => ({ marks: lacked.createDeco(view), update(u) { this.marks = lacked.updateDeco(u, this.marks); } }),
   { decorations: (plugin) => plugin.marks },
 );
 
