@@ -5,6 +5,7 @@ import './trace.mjs';
 import './times.mjs';
 import './queries.mjs';
 import './rangeops.mjs';
+import './functions.mjs';
 import './marks.mjs';
 import './rules.mjs';
 import './droprule.mjs';

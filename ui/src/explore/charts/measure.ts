@@ -1,8 +1,10 @@
 // Which unit the values of a metric query have, as far as the query says it.
 import type { SyntaxNode } from '@lezer/common';
+import { hasCalls } from '../../functions';
 import { parse } from '../../logql';
 import { rangeOps, rangeOpsIn } from '../../rangeops';
 import { bytes, number, seconds, short } from '../../units';
+import { isAge, losesUnit } from './ages';
 
 export type Unit = '' | 's' | 'ms' | 'us' | 'ns' | 'B' | '/s' | 'B/s';
 
@@ -34,6 +36,7 @@ function ofRange(node: SyntaxNode, fn: string, query: string): Unit {
 }
 
 function unit(node: SyntaxNode, query: string): Unit | typeof plain {
+  if (losesUnit(node, query)) return '';
   switch (node.name) {
     case 'LiteralExpr': case 'VectorExpr': return plain;
     case 'RangeAggregationExpr': return ofRange(node, node.getChild('RangeOp')?.firstChild?.name ?? '', query);
@@ -55,11 +58,14 @@ function unit(node: SyntaxNode, query: string): Unit | typeof plain {
 // countsLines tells whether a series without a value at some time had no lines then, and so is zero there.
 export function countsLines(query: string): boolean {
   const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '').replace(/\{[^\]]*\]/g, '');
-  const calls = rangeOpsIn(text);
+  const calls = hasCalls(query) ? [] : rangeOpsIn(text);
   return calls.length > 0 && calls.every((c) => rangeOps[c].sumsLines) && !/\bunwrap\b/.test(query) && !/[<>/%^]|[=!]=|\b(topk|bottomk|and|or|unless|label_replace)\b/.test(text);
 }
 
-export function unitOf(query: string): Unit { return unit(parse(query).topNode, query) ?? ''; }
+export function unitOf(query: string): Unit {
+  const top = parse(query).topNode;
+  return isAge(top, query) ? 's' : unit(top, query) ?? '';
+}
 
 // written is a value with its unit; brief is for axes.
 export function written(v: number, unit: Unit, brief = false): string {
