@@ -121,9 +121,11 @@ func (d *drawer) storedColumns() {
 		"| regexp `(?P<verb>\\w+ed)` [20m]))"
 	q = &Query{Kind: kindInstant, Tenant: tenants[0], Window: shopWindow, Text: withoutErrors}
 	d.add(Op{Kind: opAsk, Members: member, Query: q, N: 2})
+	d.askTimestamps(member)
 	d.askOtherRoutes()
 	d.askInPages(tenants[0], shopPages...)
 	d.deleteFromShop()
+	d.askTimestamps(member)
 	d.askInPages(tenants[0], shopPages...)
 	d.resentAfterUpgrade()
 	d.askEach(member, tenants[0], plainPanels)
@@ -134,6 +136,19 @@ func (d *drawer) storedColumns() {
 	sliding := "quantile_over_time(0.9, {source=`logfmt`} | logfmt | unwrap n [5m]) by (source)"
 	q = &Query{Kind: kindRange, Tenant: tenants[0], Window: shopWindow, Text: sliding, Step: time.Minute}
 	d.add(Op{Kind: opAsk, Members: member, Query: q, N: 2})
+}
+
+// askTimestamps asks for the first and the last time of the shop's lines, which the bounds of blocks and chunks yield.
+func (d *drawer) askTimestamps(member []int) {
+	for _, text := range []string{
+		"time() - max_over_time({app=~`.+`} | unwrap __timestamp__ [20m]) by (source)",
+		"min by (app) (min_over_time({app=~`.+`} | unwrap __timestamp__ [20m]))",
+	} {
+		for _, kind := range []string{kindInstant, kindRange} {
+			q := &Query{Kind: kind, Tenant: tenants[0], Window: shopWindow, Text: text, Step: 150 * time.Second}
+			d.add(Op{Kind: opAsk, Members: member, Query: q, N: 2})
+		}
+	}
 }
 
 // columnsOnDemand asks the dashboard of a store that builds all columns on demand, and shards its queries.
