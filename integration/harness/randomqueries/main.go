@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"logstore/pkg/logql/logqltest/refeval"
+	"logstore/pkg/logql/syntax"
 )
 
 type entry struct {
@@ -70,7 +71,28 @@ func drawQueries(r refeval.Random, count int) (queries []string) {
 		},
 	}
 	for n := range count {
-		queries = append(queries, kinds[n%len(kinds)]())
+		draw := kinds[n%len(kinds)]
+		query := draw()
+		for isNew(query) {
+			query = draw()
+		}
+		queries = append(queries, query)
 	}
 	return queries
+}
+
+// isNew reports whether a query has something that release 0.11.0 lacks, whose answers the benchmark compares.
+func isNew(query string) bool {
+	expr, err := syntax.Parse(query)
+	if err != nil {
+		return false
+	}
+	found := syntax.UnwrapsTimestamp(expr)
+	syntax.Walk(expr, func(e syntax.Expr) {
+		if call, ok := e.(*syntax.Call); ok {
+			_, constant := call.Constant()
+			found = found || !constant
+		}
+	})
+	return found
 }
