@@ -27,8 +27,12 @@ func TestLogQLByExample(t *testing.T) {
 	}
 	require.Contains(t, run(strings.Split(page, "```")[1]), "card refused")
 
-	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| .* \\| ([\\d.]+)( lines?)? \\|$").FindAllStringSubmatch(page, -1)
-	require.Len(t, rows, strings.Count(page, "\n| `")-len(syntax.FunctionNames()))
+	// The table of additions shows parts of queries, without results.
+	examples, _, found := strings.Cut(page, "\n## Additions to LogQL\n")
+	require.True(t, found)
+	example := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| .* \\| ([\\d.]+)( lines?)? \\|$")
+	rows := example.FindAllStringSubmatch(examples, -1)
+	require.Len(t, rows, strings.Count(examples, "\n| `")-len(syntax.FunctionNames()))
 	for _, row := range rows {
 		query := strings.ReplaceAll(row[1], `\|`, "|")
 		want, err := strconv.ParseFloat(row[2], 64)
