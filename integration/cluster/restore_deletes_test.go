@@ -68,8 +68,8 @@ func deleteRequests(t require.TestingT, p *harness.Process) (ids, statuses map[s
 	return ids, statuses
 }
 
-// TestDeleteRequestsOfABackup restores a bucket file by file, as "Backups by script" in INTERNALS.md says, and then
-// reviews the delete requests.
+// TestDeleteRequestsOfABackup restores a bucket file by file, as "Backups by script" in
+// docs/internals/recovery.md says, and then reviews the delete requests.
 func TestDeleteRequestsOfABackup(t *testing.T) {
 	t.Parallel()
 	const pending, cancelled, later = `{app="pending"}`, `{app="cancelled"}`, `{app="later"}`

@@ -12,7 +12,7 @@ import (
 
 // These name the section whose two blocks back a bucket up and restore it. Operators still run such scripts.
 const (
-	scriptPage    = "INTERNALS.md"
+	scriptPage    = "docs/internals/recovery.md"
 	scriptSection = "Backups by script"
 )
 

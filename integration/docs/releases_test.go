@@ -31,7 +31,8 @@ func TestManualNamesNoRelease(t *testing.T) {
 	t.Parallel()
 	for name, page := range documents(t) {
 		inManual := name == "README.md" || strings.HasPrefix(name, "docs/") || strings.HasPrefix(name, "deploy/")
-		aboutReleases := strings.HasPrefix(name, "docs/upgrade") || name == "docs/formats.md"
+		aboutReleases := strings.HasPrefix(name, "docs/upgrade") || name == "docs/formats.md" ||
+			name == "docs/internals/files.md" || name == "docs/internals/versions.md"
 		if !inManual || aboutReleases {
 			continue
 		}

@@ -37,12 +37,12 @@ logstore_store_skipindex_cache_misses_total{result="missing"} 3
 // A former name disappears if its metric is renamed again, and is exported twice if a package registers it.
 func TestRenamedMetricsExistAndAreDocumented(t *testing.T) {
 	a := newMonitored(t)
-	page, err := os.ReadFile("../../INTERNALS.md")
+	page, err := os.ReadFile("../../docs/internals/versions.md")
 	require.NoError(t, err)
 	for name, former := range formerNames {
 		require.True(t, exported(a.registry, name), name)
 		require.False(t, exported(a.registry, former), former)
 		both := strings.TrimPrefix(former, "logstore_") + "`.*" + strings.TrimPrefix(name, "logstore_") + "`"
-		require.True(t, regexp.MustCompile(both).Match(page), "INTERNALS.md does not say that %s is now %s", former, name)
+		require.True(t, regexp.MustCompile(both).Match(page), "versions.md does not say that %s is now %s", former, name)
 	}
 }
