@@ -83,6 +83,7 @@ var recipes = map[string]map[string]func(*recipe){
 		"Send from an OpenTelemetry SDK":               sendFromSDK,
 		slackRecipe:                                    alertInSlack,
 		passwordsRecipe:                                signIn,
+		"Give one tenant other limits":                 limitOneTenant,
 		"Monitor the store":                            monitor,
 		exportRecipe:                                   exportLogs,
 		upgradeRecipe:                                  upgrade,
@@ -93,10 +94,11 @@ var recipes = map[string]map[string]func(*recipe){
 		"Test a rule":                     testRule,
 	},
 	retentionPage: {
-		"Different retentions by stream": hastily(retainByStream),
-		sizeRecipe:                       limitSize,
-		"Undo an expiry":                 hastily(undoExpiry),
-		"Remove one customer's lines":    hastily(removeCustomer),
+		"Different retentions by stream":      hastily(retainByStream),
+		sizeRecipe:                            limitSize,
+		"Keep debug lines for a shorter time": hastily(expireDebugLines),
+		"Undo an expiry":                      hastily(undoExpiry),
+		"Remove one customer's lines":         hastily(removeCustomer),
 	},
 	"docs/performance.md": {"Find out why a query is slow": explainQuery},
 	backupPage: {

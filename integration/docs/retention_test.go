@@ -64,6 +64,22 @@ func retainByStream(r *recipe) {
 	require.NotContains(r, out, "expired")
 }
 
+func expireDebugLines(r *recipe) {
+	r.configure("compactor: {retention_enabled: true}")
+	r.store.Start()
+	r.push("app=shop", 4*day+2*time.Hour, "DEBUG old")
+	r.push("app=shop", 4*day+time.Hour, "TRACE old")
+	r.push("app=shop", 4*day, "INFO old")
+	r.push("app=shop", 2*day, "DEBUG young")
+
+	r.run(r.next("/etc/cron.daily/", "") + "./logstore-debug")
+	require.Equal(r, "INFO old,DEBUG young", r.lines(`{app="shop"}`))
+	harness.Eventually(r.T, patience, "the request is processed", func() bool {
+		return strings.Contains(r.run("logstore delete list"), "processed")
+	})
+	require.Equal(r, "INFO old,DEBUG young", r.lines(`{app="shop"}`))
+}
+
 func undoExpiry(r *recipe) {
 	r.configure("compactor: {retention_enabled: true}\nlimits_config: {retention_period: 30d}")
 	r.store.Start()
