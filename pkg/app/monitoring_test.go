@@ -120,7 +120,9 @@ func TestDashboardsAndAlertsUseRealMetrics(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*.md")
 	require.NoError(t, err)
 	require.NotEmpty(t, pages)
-	for _, path := range pages {
+	internals, err := filepath.Glob("../../docs/internals/*.md")
+	require.NoError(t, err)
+	for _, path := range append(pages, internals...) {
 		body, err := os.ReadFile(path)
 		require.NoError(t, err)
 		for _, m := range codeMetric.FindAllStringSubmatch(string(body), -1) {
