@@ -77,6 +77,23 @@ func alertOnSilence(r *recipe) {
 	harness.Eventually(r.T, patience, "one alert ends", func() bool { return len(harness.AlertsOf(r.T, r.store)) == 1 })
 }
 
+func alertOnAge(r *recipe) {
+	r.blocks = append(codeBlocks(r.T, recipesPage, slackRecipe), r.blocks...)
+	await := r.startWithSlack()
+	r.push("job=invoices", 30*time.Hour+time.Minute, "done")
+	r.push("job=mail", 23*time.Hour, "done")
+	r.run(r.next())
+
+	await("invoices last logged 1d 6h")
+	require.Len(r, harness.AlertsOf(r.T, r.store), 1)
+}
+
+// notifyOnWeekdays requires only that Alertmanager runs with the interval, since its effect depends on the day.
+func notifyOnWeekdays(r *recipe) {
+	testservers.StartAlertmanagerWith(r, "127.0.0.1:9093", r.next())
+	require.Regexp(r, `active_time_intervals:\\n +- weekdays`, r.run("curl -fsS 127.0.0.1:9093/api/v2/status"))
+}
+
 func testRule(r *recipe) {
 	require.Contains(r, r.run(r.next()), "1 tests, 0 failures")
 }

@@ -89,9 +89,11 @@ var recipes = map[string]map[string]func(*recipe){
 		upgradeRecipe:                                  upgrade,
 	},
 	alertsPage: {
-		errorsRecipe:                      alertOnErrors,
-		"Alert when any host goes silent": alertOnSilence,
-		"Test a rule":                     testRule,
+		errorsRecipe:                                alertOnErrors,
+		"Alert when any host goes silent":           alertOnSilence,
+		"Alert when a job has not logged for a day": alertOnAge,
+		"Notify only on weekdays":                   notifyOnWeekdays,
+		"Test a rule":                               testRule,
 	},
 	retentionPage: {
 		"Different retentions by stream":      hastily(retainByStream),
