@@ -169,7 +169,7 @@ func (d derivation) relabelledSources(
 }
 
 // binarySources returns the lines of both sides of a sum or a union. Of other operators it returns the lines of the
-// first side that counts any: of errors / requests, the errors.
+// first side that counts any: of errors / requests, the errors. A scalar beside a vector is only its threshold.
 func (d derivation) binarySources(e *syntax.BinaryExpr, sel selection) ([]lineSource, error) {
 	operands := d.matchedOperands
 	if e.Op == "or" {
@@ -178,6 +178,9 @@ func (d derivation) binarySources(e *syntax.BinaryExpr, sel selection) ([]lineSo
 	left, right, err := operands(e, sel)
 	if err != nil {
 		return nil, err
+	}
+	if e.Op != "+" && !e.Scalar && syntax.IsScalar(e.Left) && countsLines(e.Right) {
+		return d.sources(e.Right, right)
 	}
 	found, err := d.sources(e.Left, left)
 	if err != nil || e.Op != "or" && e.Op != "+" && countsLines(e.Left) {

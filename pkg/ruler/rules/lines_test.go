@@ -102,6 +102,7 @@ func TestLinesBehindAnAlert(t *testing.T) {
 	}{
 		{byApp + ` > 0`, each},
 		{`0 < ` + byApp, each},
+		{`scalar(sum(count_over_time({app="a"}[1m]))) / 100 < ` + byApp, each},
 		{byApp + ` / sum by (app) (count_over_time({app=~".+"}[1m]))`, each},
 		{`sum by (app, nothing) (` + errs + `) / on (app) ` + byApp, each},
 		{`sum without (code, took) (` + errs + `)`, each},
