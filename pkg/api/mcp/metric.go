@@ -148,9 +148,9 @@ func (c *call) metricQuery(ctx context.Context, step time.Duration) (expr syntax
 		return nil, false, c.args.err
 	}
 	text := c.withWindows(c.args.text("query"), step)
-	// A search would take a broken aggregation for words, and a query without a selector, such as time().
-	expr, err = syntax.Parse(text)
-	if name := leadingCall.FindStringSubmatch(text); len(name) < 2 || (err != nil && !syntax.IsAggregation(name[1])) {
+	if name := leadingCall.FindStringSubmatch(text); len(name) > 1 && syntax.IsAggregation(name[1]) {
+		expr, err = syntax.Parse(text) // A search would take a broken metric query for words.
+	} else {
 		expr, err = c.translate(ctx, text, c.span)
 	}
 	if err != nil {
