@@ -68,6 +68,8 @@ func TestErrorsOfCalls(t *testing.T) {
 		"increase({a=`b`}[1m])":      "LogQL does not: write count_over_time",
 		"timestamp(X)":               "unwrap __timestamp__",
 		"group by (a) (X)":           "write sgn(count",
+		"error by app":               "to find lines with this word",
+		"vectr":                      "did you mean vector?",
 		"sin(X)":                     "unknown function sin; PromQL has it, but LogQL does not\n",
 		"max_over_time(X[1h:1m])":    "LogQL has no subqueries; record the inner query",
 		"max_over_time(sum(X)[1h:])": "LogQL has no subqueries",

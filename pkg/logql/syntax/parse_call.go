@@ -99,21 +99,22 @@ const (
 var substitutes = map[string]string{
 	"count_over_time for lines, or sum_over_time with unwrap": "increase",
 	"rate": "irate",
-	"last_over_time(...) - first_over_time(...)":       "delta idelta deriv",
-	"quantile_over_time(0.99, {...} | unwrap x [5m])":  "histogram_quantile quantile",
-	"max_over_time({...} | unwrap __timestamp__ [5m])": "timestamp ts_of_last_over_time",
-	"min_over_time({...} | unwrap __timestamp__ [5m])": "ts_of_first_over_time",
-	"count_over_time(...) > bool 0":                    "present_over_time",
-	"sum by (label) (count_over_time(...))":            "count_values",
-	"sgn(count by (...) (...))":                        "group",
-	"topk":                                             "limitk",
-	"3.141592653589793":                                "pi",
-	"v * 57.29577951308232":                            "deg",
-	"v / 57.29577951308232":                            "rad",
+	"last_over_time(...) - first_over_time(...)":             "delta",
+	"(last_over_time(...) - first_over_time(...)) / seconds": "deriv",
+	"quantile_over_time(0.99, {...} | unwrap x [5m])":        "histogram_quantile quantile",
+	"max_over_time({...} | unwrap __timestamp__ [5m])":       "timestamp ts_of_last_over_time",
+	"min_over_time({...} | unwrap __timestamp__ [5m])":       "ts_of_first_over_time",
+	"count_over_time(...) > bool 0":                          "present_over_time",
+	"sum by (label) (count_over_time(...))":                  "count_values",
+	"sgn(count by (...) (...))":                              "group",
+	"topk":                                                   "limitk",
+	"3.141592653589793":                                      "pi",
+	"v * 57.29577951308232":                                  "deg",
+	"v / 57.29577951308232":                                  "rad",
 	"": "acos acosh asin asinh atan atanh cos cosh sin sinh tan tanh changes resets predict_linear holt_winters " +
 		"double_exponential_smoothing day_of_year days_in_month histogram_avg histogram_count histogram_sum " +
 		"histogram_fraction histogram_stddev histogram_stdvar info limit_ratio mad_over_time sort_by_label " +
-		"sort_by_label_desc ts_of_max_over_time ts_of_min_over_time",
+		"sort_by_label_desc ts_of_max_over_time ts_of_min_over_time idelta",
 }
 
 // hintForCall returns the hint for an unknown name in front of arguments. A similar name would mislead someone who

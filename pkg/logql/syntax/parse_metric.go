@@ -174,8 +174,8 @@ func (p *parser) parseFunction() (SampleExpr, error) {
 	if _, ok := functions[name]; ok && next.is("(") {
 		return p.parseCall(name)
 	}
-	if next.is("(") || next.word("by") || next.word("without") {
-		return nil, p.fail(t, "unknown function "+clip(t.text), hintForCall(name))
+	if hint := hintForCall(name); next.is("(") || hint != "" && (next.word("by") || next.word("without")) {
+		return nil, p.fail(t, "unknown function "+clip(t.text), hint)
 	}
 	if isMatchOp(p.peekAt(1)) && p.peekAt(2).kind == tokString {
 		return nil, p.fail(t, "matchers stand in braces", "did you mean {"+clip(t.text)+"=...}?")
@@ -184,7 +184,7 @@ func (p *parser) parseFunction() (SampleExpr, error) {
 		p.take()
 		return nil, p.unexpectedHint("write "+signature(name)+", or "+hintForWord(t.text), "(")
 	}
-	hint := didYouMean(t.text, aggregations...)
+	hint := didYouMean(t.text, append(slices.Clip(aggregations), FnVector)...)
 	if hint == "" && len(t.text) <= 20 {
 		hint = hintForWord(t.text)
 	}
