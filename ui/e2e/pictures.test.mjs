@@ -52,7 +52,7 @@ test('an alert', async () => {
   await open(page, find('service:nginx status:5xx', { from: 'now-6h' }));
   await page.locator('.row').first().waitFor();
   await button('Save or share').click();
-  await page.getByRole('button', { name: /alert/i }).click();
+  await page.getByRole('button', { name: 'Create alert' }).click();
   await page.getByText(/would have fired/).waitFor();
   await take('pictures/alert.png', 900);
 });

@@ -22,7 +22,7 @@ const vector = 'sum avg min max count stddev stdvar topk bottomk sort sort_desc'
 const other = [call('approx_count_distinct', 'distinct values of a field: (field, {…} [5m])'), call('label_replace', 'set a label from a regular expression')];
 const calls = Object.entries(ofPromQL).map(([name, f]) => call(name, `${f.signature.slice(name.length)} ${f.summary}`));
 // Until it has a selector, such a text would run as a search. But LogQL is the likelier way to go on.
-const beginsWithCall = new RegExp(`^${callPattern}`);
+const beginsWithCall = new RegExp(`^${callPattern}\\(`);
 const stages: Completion[] = [
   ['json', 'labels from JSON'], ['logfmt', 'labels from key=value'], ['pattern', 'labels from a pattern'], ['regexp', 'labels from named groups'], ['unpack', 'labels packed by Promtail'],
   ['line_format', 'rewrite the line'], ['label_format', 'rename or compute labels'], ['drop', 'remove labels'], ['keep', 'keep only these labels'],
@@ -50,12 +50,14 @@ const matcher = (name: string) => (view: EditorView, c: Completion, from: number
 const whole = (query: string) => (view: EditorView, c: Completion) => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: query }, selection: { anchor: query.length }, annotations: pickedCompletion.of(c) });
 
 const functions = [...range, ...vector, ...other, ...calls];
+// Names such as time and month are words that people search for, so a search gets them only on request.
+const notWords = functions.filter((f) => !calls.includes(f) || f.label === 'vector');
 
 // words completes a search. Plain words are also offered as a phrase, and as the patterns of the lines that have them. A first word
 // may be the beginning of a function.
 async function words(text: string, scope: Scope, ctx: CompletionContext): Promise<CompletionResult> {
   const found = await termOptions(ctx.state.doc.sliceString(0, ctx.pos), scope).catch(() => ({ from: ctx.pos, options: [] }));
-  const options = [...found.options, ...functions.filter((f) => f.label.startsWith(text)).map((f) => ({ ...f, section: { name: 'LogQL', rank: 1 } }))];
+  const options = [...found.options, ...(ctx.explicit ? functions : notWords).filter((f) => f.label.startsWith(text)).map((f) => ({ ...f, section: { name: 'LogQL', rank: 1 } }))];
   if (text.length > 2 && !/[=:<>"{(*]|(^|\s)(-|OR\b|NOT\b|AND\b)/.test(text)) {
     const option = (label: string, search: string) => ({ label, detail: search, type: 'search', section: { name: 'Search', rank: 2 }, apply: whole(search) });
     options.push(...(/\s/.test(text) ? [option('Lines with all words', text), option('Lines with the phrase', phrase(text))] : [option('Lines with the word', text)]), ...patterns.get(text) ?? []);
