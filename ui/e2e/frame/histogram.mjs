@@ -111,7 +111,10 @@ test('the time picker and "What changed?" take the range of a bar', async () => 
   await page.getByTitle('Time range and time zone').click();
   assert.match(await page.locator('#range-From').inputValue(), /:30$/);
   assert.match(await page.locator('#range-To').inputValue(), /:00$/);
-  await page.keyboard.press('Escape');
+  const range = () => /from=\d+&to=\d+/.exec(page.url())[0], before = range();
+  await page.getByRole('button', { name: 'Apply' }).click();
+  await page.getByRole('dialog', { name: 'Time range' }).waitFor({ state: 'hidden' });
+  assert.equal(range(), before);
 });
 
 test('a steady stream in whole seconds has even bars in a short range', async () => {

@@ -18,7 +18,10 @@ interface Props {
 // TimesForm takes any two times to compare, in all forms that the time range understands.
 export function TimesForm({ asked, compare }: Props) {
   const [texts, setTexts] = useState(() => ends.map(([end]) => local(asked[end])));
-  const times = texts.map((text, i) => readTime(text, i % 2 === 1)?.at ?? Number.NaN);
+  // A time that was not edited keeps its fraction of a second, which it does not show.
+  const times = ends.map(([end], i) =>
+    texts[i] === local(asked[end]) ? asked[end] : (readTime(texts[i], i % 2 === 1)?.at ?? Number.NaN),
+  );
   const [from, to, otherFrom, otherTo] = times;
   const tooShort = to - from < 1e3 || otherTo - otherFrom < 1e3 ? 'Each range must end after it starts.' : '';
   const problem = times.some(Number.isNaN) ? understood : tooShort;

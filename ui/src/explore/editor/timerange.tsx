@@ -2,7 +2,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Icon } from '../../icons/icon';
 import { fromAddress } from '../../instants';
 import { local, quick, rangeText, type Range } from '../../time';
-import { readTime, understood } from '../../when';
+import { readTime, understood, type When } from '../../when';
 import { setZone, useZone, zones } from '../../zone';
 
 // written is how an end of the range stands in its field: as people write it.
@@ -11,6 +11,9 @@ function written(text: string): string {
   const at = Math.floor(fromAddress(text));
   return local(at, at % 1e3 !== 0);
 }
+
+// kept is what the address gets for a field. A field that was not edited keeps the nanosecond of a bar, which it does not show.
+const kept = (text: string, before: string, means: When) => (/^\d+$/.test(before) && text === written(before) ? before : means.keep);
 
 // ownZone is the short name of the browser's time zone.
 const ownZone = () => new Intl.DateTimeFormat('en', { timeZoneName: 'short' }).formatToParts().find((p) => p.type === 'timeZoneName')?.value;
@@ -45,7 +48,7 @@ function Panel({ range, zone, pick }: { range: Range; zone: string; pick: (r: Ra
   const options = useMemo(() => zones().map(([name, text]) => <option key={name} value={name}>{text}</option>), []);
   const start = readTime(from), end = readTime(to, true);
   const bad = !start || !end ? '' : start.at >= end.at ? '“From” must be before “To”.' : start.at > Date.now() ? 'This range is in the future.' : '';
-  const apply = () => { if (start && end && !bad) pick({ from: start.keep, to: end.keep }); };
+  const apply = () => { if (start && end && !bad) pick({ from: kept(from, range.from, start), to: kept(to, range.to, end) }); };
   const field = (name: string, value: string, set: (s: string) => void, means: typeof start) => (
     <div class="field">
       <label for={`range-${name}`}>{name}</label>
