@@ -57,6 +57,8 @@ type Field struct {
 	Aside bool
 	// Colon is set for name:value, which may just as well be an address or a place in a file.
 	Colon bool
+	// Inferred is set for a duration that Lookup has found under another name or in a phrase, outside of a request.
+	Inferred bool
 }
 
 // Reader reads the fields and the request of lines. What it returns is valid until its next call. The zero value is

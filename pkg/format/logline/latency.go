@@ -37,7 +37,7 @@ type Latency struct {
 // The ranks of names begin at bestRank, and the lowest rank counts. Each flaw of a name adds to its rank.
 const (
 	bestRank = 1
-	// mostWords bounds what the words of a name add, so that duration comes before request_duration.
+	// mostWords bounds what the words of a bare number's name add: Envoy's duration comes before request_duration.
 	mostWords  = 3
 	lacksUnit  = 4
 	isIndirect = 8
@@ -55,10 +55,7 @@ func LatencyRank(name []byte, hasUnit bool) int {
 	if string(name) == ServedDuration {
 		return bestRank
 	}
-	rank, indirect, words := bestRank, 0, 0
-	if !hasUnit {
-		rank += lacksUnit
-	}
+	rank, indirect, words := bestRank+1, 0, 0
 	for word := range NameWords(name) {
 		if unitOf(word) != 0 || slices.Contains([]string{"human", "pretty", "str", "string"}, string(word)) {
 			continue
@@ -76,7 +73,10 @@ func LatencyRank(name []byte, hasUnit bool) int {
 			}
 		}
 	}
-	return rank + indirect + min(words, mostWords)
+	if !hasUnit {
+		rank += lacksUnit + min(words, mostWords)
+	}
+	return rank + indirect
 }
 
 // namesRequest reports whether a name speaks of a request or a response.
@@ -327,7 +327,7 @@ func (r *Reader) lookupDuration(line []byte, yield func(*Field) bool) {
 	}
 
 	if r.part = l.AppendValue(r.part[:0], inRequest); len(r.part) > 0 {
-		r.field = Field{Name: append(r.field.Name[:0], Duration.String()...), Value: r.part}
+		r.field = Field{Name: append(r.field.Name[:0], Duration.String()...), Value: r.part, Inferred: !inRequest}
 		yield(&r.field)
 	}
 }

@@ -273,7 +273,7 @@ func (a *answer) appendValue(dst []byte, cpu *cpupool.Slot, e *entryReader) []by
 		request, _ := e.reader.Request(e.line, part)
 		dst = request.Append(dst, part)
 	default:
-		e.lineValues(a.name, a.kind == valueOfKey, func(v fieldValue) bool {
+		e.lineValues(a.name, a.kind == valueOfKey, true, func(v fieldValue) bool {
 			if len(dst) > 0 || v.object {
 				dst = append(dst[:0], unread...)
 				return false

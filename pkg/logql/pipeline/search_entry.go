@@ -106,11 +106,16 @@ func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bo
 	}
 
 	if value == "" {
+		// The duration of a request in the metadata comes before one that is only inferred from the line.
+		timed := part == logline.Duration && MetadataRequest(e.s.meta, part).HasDuration
 		var present truth
-		if e.columns != nil {
+		switch {
+		case e.columns == nil:
+			present = e.lineValues(name.Key, inText, !timed, yield)
+		case timed && e.column(valueQuestion(name.Key, inText)).Present:
+			return maybe // A column does not say where its value is from.
+		default:
 			present = e.columnValues(name.Key, part, inText, yield)
-		} else {
-			present = e.lineValues(name.Key, inText, yield)
 		}
 		if present != no || part == logline.NoPart {
 			return present
@@ -127,11 +132,14 @@ func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bo
 	return truthOf(value != "")
 }
 
-func (e *entryReader) lineValues(key string, inText bool, yield func(fieldValue) bool) truth {
+func (e *entryReader) lineValues(key string, inText, inferred bool, yield func(fieldValue) bool) truth {
 	isText := logline.FormatOf(e.line) == logline.Text
 	present := no
 	if inText || !isText {
 		e.reader.Lookup(e.line, key, func(f *logline.Field) bool {
+			if f.Inferred && !inferred {
+				return true
+			}
 			present = yes
 			return yield(fieldValue{text: text(f.Value), object: f.Object, inText: isText})
 		})

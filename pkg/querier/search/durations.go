@@ -27,8 +27,10 @@ const (
 	concurrentLookups = 8
 	linesPerService   = 50
 	// Fractions are likely to count seconds if most of them are below fewSeconds.
-	fewSeconds    = 5
-	durationLabel = "__duration"
+	fewSeconds = 5
+	// Numbers are likely to count a smaller unit if most of them exceed slowMilliseconds.
+	slowMilliseconds = 10_000
+	durationLabel    = "__duration"
 )
 
 // The notes on services. Each is followed by a list of the services.
@@ -121,7 +123,7 @@ var mentionsTime = regexp.MustCompile(
 func judgeDurations(streams engine.Streams) (note, example string) {
 	var largest float64
 	var bare, unread string
-	var numbers, small int
+	var numbers, small, large int
 	var compared, fraction, timed bool
 	for _, stream := range streams {
 		found := stream.Labels.Get(durationLabel) != ""
@@ -140,6 +142,8 @@ func judgeDurations(streams engine.Streams) (note, example string) {
 				fraction = fraction || q.Value != math.Trunc(q.Value)
 				if numbers++; q.Value < fewSeconds {
 					small++
+				} else if q.Value > slowMilliseconds {
+					large++
 				}
 				if q.Value >= largest {
 					largest, bare = q.Value, shown
@@ -153,7 +157,7 @@ func judgeDurations(streams engine.Streams) (note, example string) {
 	switch {
 	case bare != "" && !compared:
 		return otherField, bare
-	case largest >= logline.ManyMilliseconds, fraction && 2*small > numbers:
+	case largest >= logline.ManyMilliseconds, 2*large > numbers, fraction && 2*small > numbers:
 		return unitInDoubt, bare
 	case bare != "":
 		return takenAs, ""

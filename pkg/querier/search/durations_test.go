@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/logline"
 )
 
 // TestSlowLinesOfEachFormat gives each format a service with one slow line among fast ones.
@@ -73,6 +75,7 @@ func TestNotesNameOmittedServices(t *testing.T) {
 		"batch":   `finished the import in 2.5 seconds`,
 		"pino":    `{"responseTime":2023}`,
 		"mail":    `sent`,
+		"echo":    `{"method":"GET","uri":"/","status":200,"latency":45000}`,
 		"lograge": `method=GET path=/cart status=200 duration=90.72`,
 		"redis":   `7:M 14 Mar 2026 08:00:00.243 * 100 changes in 300 seconds. Saving...`,
 	} {
@@ -85,7 +88,7 @@ func TestNotesNameOmittedServices(t *testing.T) {
 
 	require.Equal(t, []string{
 		"Values of duration without a unit are taken as milliseconds.",
-		unitInDoubt + ": caddy (duration=2.023).",
+		unitInDoubt + ": caddy (duration=2.023), echo (latency=45000).",
 		otherField + ": slog (latency=2023000000), store (db_duration=2s).",
 		noDuration + ": batch, uvicorn.",
 	}, s.advise("duration>1s").Notes)
@@ -103,4 +106,18 @@ func TestNotesCheckTheServicesOfTheSearch(t *testing.T) {
 	notes := strings.Join(s.advise("service:app159 duration>1s").Notes, "\n")
 	require.Contains(t, notes, "app159 (duration=2.023)")
 	require.NotContains(t, notes, "of the 60 services")
+}
+
+func TestRequestInMetadataComesBeforeAnInferredDuration(t *testing.T) {
+	request := []string{"http_request_method", "GET", "http_response_status_code", "200", logline.ServedDuration, "2.5"}
+	for storage, options := range storages {
+		s := newStore(t, options)
+		s.add(serviceStream("api"), "cache lookup took=1ms", request...)
+		s.add(serviceStream("api"), "msg=lookup duration=1ms", request...)
+		s.add(serviceStream("nginx"), `{"method":"GET","uri":"/","status":200,"request_time":2.001,"rt":0.021}`)
+		for range 3 {
+			require.Equal(t, []int{0, 2}, s.find(s.translate("duration>1s").LogQL), storage)
+			require.Equal(t, 2, s.count(s.translate("duration>1s").LogQL), storage)
+		}
+	}
 }

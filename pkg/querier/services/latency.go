@@ -215,7 +215,7 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 		case !f.Kind.IsNumber() || f.Kind == skipindex.ByteSize || logline.IsSettingName(name):
 		case f.Name == logline.ServedDuration:
 			return f, true
-		case logline.IsLatencyName(name) && (varies || rankOf(f, true) < 2*logline.NamesPart):
+		case logline.IsLatencyName(name) && (varies || rankOf(f) < 2*logline.NamesPart):
 			named = append(named, f)
 		case f.Kind == skipindex.Duration && varies:
 			durations = append(durations, f)
@@ -231,16 +231,20 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 	most := slices.MaxFunc(named, func(a, b engine.CatalogueField) int { return a.Values - b.Values }).Values
 	named = slices.DeleteFunc(named, func(f engine.CatalogueField) bool { return f.Values*rarer < most })
 	return slices.MinFunc(named, func(a, b engine.CatalogueField) int {
-		byUnit := rankOf(a, hasUnit(a)) - rankOf(b, hasUnit(b))
-		// A rare field with a unit must not replace a frequent one without.
-		return cmp.Or(rankOf(a, true)-rankOf(b, true), b.Values-a.Values, byUnit, strings.Compare(a.Name, b.Name))
+		// A rare field with a unit must not replace a frequent one without, so the unit only breaks a tie.
+		return cmp.Or(rankOf(a)-rankOf(b), b.Values-a.Values, tieOf(a)-tieOf(b), strings.Compare(a.Name, b.Name))
 	}), true
 }
 
-func rankOf(f engine.CatalogueField, hasUnit bool) int {
-	return logline.LatencyRank([]byte(f.Name), hasUnit)
-}
+func rankOf(f engine.CatalogueField) int { return logline.LatencyRank([]byte(f.Name), false) }
 
-func hasUnit(f engine.CatalogueField) bool {
-	return f.Kind == skipindex.Duration || logline.UnitOfName([]byte(f.Name)) != 0
+// tieOf orders fields of equal rank as a search does: the field duration, then those with a unit.
+func tieOf(f engine.CatalogueField) int {
+	switch {
+	case f.Name == logline.Duration.String():
+		return 0
+	case f.Kind == skipindex.Duration || logline.UnitOfName([]byte(f.Name)) != 0:
+		return 1
+	}
+	return 2
 }

@@ -20,6 +20,8 @@ func TestLatencyField(t *testing.T) {
 		"duration 1 50, http_server_request_duration 0.5 50":                  "http_server_request_duration",
 		"db_duration 1 50, http_response_time 1 50":                           "http_response_time",
 		"latency 1 50, latency_human 1s 50":                                   "latency_human",
+		"elapsed_ms 1 50, duration 1 50":                                      "duration",
+		"took 1 300, elapsed_ms 1 50":                                         "took",
 		"duration 1 300, elapsed_ms 1 50":                                     "duration",
 		"timeout 1s 50, cost 1s 50":                                           "cost",
 		"spec_leaseDurationSeconds 1 2, period 1s 50, wait 1s 1":              "",

@@ -102,7 +102,9 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 
 	inText := logline.FormatOf([]byte(l.Text)) == logline.Text
 	new(logline.Reader).Lookup([]byte(l.Text), name.Key, func(f *logline.Field) bool {
-		values = append(values, found{text: string(f.Value), object: f.Object, inText: inText})
+		if request, _ := l.requestInMetadata(logline.Duration).Request(); !f.Inferred || !request.HasDuration {
+			values = append(values, found{text: string(f.Value), object: f.Object, inText: inText})
+		}
 		return true
 	})
 	if part := logline.PartNamed(name.Key); len(values) == 0 && part != logline.NoPart {
