@@ -71,7 +71,8 @@ test('a time that is drawn over, and the rise that the page marks, are compared'
   await page.getByRole('menuitem', { name: /What changed\?/ }).waitFor();
   await page.getByRole('menuitem', { name: /Zoom/ }).click();
   await page.waitForURL((u) => u.hash.includes(`to=`) && !u.hash.includes(`to=${end}`));
-  assert.equal(Number(params().get('to')) - Number(params().get('from')), 3 * minute);
+  // The bounds of inner bars are in nanoseconds.
+  assert.equal(BigInt(params().get('to')) - BigInt(params().get('from')), BigInt(3 * minute) * 1000000n);
 });
 
 test('fields have their top values, and show what a click writes', async () => {

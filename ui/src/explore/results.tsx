@@ -13,7 +13,7 @@ import type { Settings } from '../store';
 import { count, seconds } from '../units';
 import type { Shown } from './shown';
 import type { Asked } from './asked';
-import { hasServerErrors, linesOf, sum, totals, type Bar } from './charts/bars';
+import { hasServerErrors, sum, totals, type Bar } from './charts/bars';
 import { useBefore, versusText } from './charts/compare';
 import { Histogram } from './charts/histogram';
 import { rise } from './charts/rise';
@@ -75,7 +75,7 @@ export function Results(props: Props) {
   // A marked line stands among the lines of its time.
   const top = marked ? '' : view().top, numbers = catalogue.fields.filter(isNumber), sorted = numbers.find((f) => f.id === top);
   // Without a rise of errors, the whole time is compared with the time before it.
-  const compareTimes = () => { const { start, end } = (bars && rise(bars)) ?? shown; if (!props.compared) props.changed(...linesOf(bars ?? [], start, end)); };
+  const compareTimes = () => { const { start, end } = (bars && rise(bars)) ?? shown; if (!props.compared) props.changed(start, end); };
   const newest = direction === 'backward' ? 'newest' : 'oldest';
   const lost = marked !== '' && asked.hash !== '' && !stale && !entries.some((e) => e.ts === marked);
   return (

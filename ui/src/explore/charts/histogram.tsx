@@ -140,7 +140,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
       </div>
       {up && !drag && !compared && (
         <div class="marks"><div style={{ left: `${share(up.start)}%`, width: `${share(up.end) - share(up.start)}%` }}>
-          <button class={share(up.start) < 12 ? 'inner' : ''} title={`Errors started rising at ${local(up.onset).slice(11, 16)}`} onClick={() => changed(...linesOf(bars, up.start, up.end))}>What changed?</button>
+          <button class={share(up.start) < 12 ? 'inner' : ''} title={`Errors started rising at ${local(up.onset).slice(11, 16)}`} onClick={() => changed(up.start, up.end)}>What changed?</button>
         </div></div>
       )}
       <div class="ticks" aria-hidden="true">{ticks(start, end, width / 80).filter((t) => ((end - t) / span) * width > 7 * tickText(t, span).length + 4).map((t) => <span key={t} data-time={t} style={{ left: `${share(t)}%` }}>{tickText(t, span)}</span>)}</div>
