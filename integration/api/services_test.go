@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 )
 
 // TestServicesRoute reads two steps and the two before, from memory and from the bucket. Each line lies exactly at the
-// beginning of a step. It counts for the step before. The counts of lines make an exception where a range begins.
+// beginning of a step.
 func TestServicesRoute(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProcess(t, t.TempDir(), "-querier.max-query-series=1")
@@ -46,9 +47,9 @@ func TestServicesRoute(t *testing.T) {
 		_, body, err := p.Get(path + "step=1m")
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
-		require.Equal(t, "[{cron [0,0,1,0] null null {}} {edge [2,0,2,0] [2,0,2,0] [1,0,1,0] {[2,3,4,null]}} "+
-			"{shop [0,0,1,0] null [0,0,1,0] {[null,null,7,null]}} "+
-			"{worker [1,0,2,0] null [0,0,0,0] {[null,null,0.005,null]}}]", fmt.Sprintf("%s", answer.Services))
+		require.Equal(t, "[{cron [0,0,0,1] null null {}} {edge [1,1,1,1] [1,1,1,1] [1,0,0,1] {[1,2,3,4]}} "+
+			"{shop [0,0,0,1] null [0,0,0,1] {[null,null,null,7]}} "+
+			"{worker [0,1,1,1] null [0,0,0,0] {[null,null,null,0.005]}}]", fmt.Sprintf("%s", answer.Services))
 	}
 	requireRows()
 	require.NoError(t, p.Stop(), p.Log())
@@ -62,18 +63,23 @@ func TestServicesRoute(t *testing.T) {
 	}
 }
 
-// TestServicesHaveTheLinesOfTheirRanges has a line in each whole second, and ranges that overlap or lie apart.
+// TestServicesHaveTheLinesOfTheirRanges has a busy service with a line in each whole second, and ranges that overlap or
+// lie apart. A line exactly between two steps counts for the earlier one, but not for a quiet service beside it.
 func TestServicesHaveTheLinesOfTheirRanges(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProcess(t, t.TempDir())
 	p.Start()
 	start := time.Now().Add(-time.Hour).Truncate(time.Minute)
 	stream := wire.PushStream{Labels: `{service_name="clock"}`}
+	quiet := wire.PushStream{Labels: `{service_name="cron"}`}
 	for i := -600; i <= 600; i++ {
-		at := start.Add(time.Duration(i) * time.Second)
-		stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: at.UnixNano(), Line: []byte("ERROR tick")})
+		at := start.Add(time.Duration(i) * time.Second).UnixNano()
+		line := []byte("ERROR" + strings.Repeat(" tick", 50))
+		if stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: at, Line: line}); i%60 == 0 {
+			quiet.Entries = append(quiet.Entries, wire.PushEntry{Timestamp: at, Line: line})
+		}
 	}
-	require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+	require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream, quiet}))
 
 	for _, c := range []struct {
 		seconds int64
@@ -93,8 +99,11 @@ func TestServicesHaveTheLinesOfTheirRanges(t *testing.T) {
 			Services []struct{ Lines, Errors []int }
 		}
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
-		require.Len(t, answer.Services, 1, body)
+		require.Len(t, answer.Services, 2, body)
 		require.Equal(t, c.lines, answer.Services[0].Lines, "%+v", c)
 		require.Equal(t, c.lines, answer.Services[0].Errors, "%+v", c)
+		for i, lines := range answer.Services[1].Lines {
+			require.Equal(t, min(c.lines[i], 1), lines, "%+v", c)
+		}
 	}
 }

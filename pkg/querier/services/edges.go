@@ -13,10 +13,24 @@ import (
 	"logstore/pkg/querier"
 )
 
-// A step has its end and lacks its beginning, as a range of LogQL does: skip indexes round timestamps up, and so answer
-// only such steps. A query for lines has it the other way round. So that both count the same lines in a range, the
-// lines exactly at its beginning are added to its first step, and those at its end are taken from its last step. With
-// timestamps in nanoseconds there hardly ever are any.
+// A step has its beginning and lacks its end, as a query for lines does. But skip indexes round timestamps up, and so
+// answer only the opposite, which is a range of LogQL. The steps of a busy service therefore take LogQL's bounds. So
+// that its ranges keep their lines, those exactly at the beginning of a range are added to its first step, and those at
+// its end are taken from its last step.
+//
+// A quiet service has few lines to read, and a single one may decide when it counts as slow or silent. Jobs that write
+// on the minute are such services, so their steps keep the bounds of a query for lines.
+
+// quietBytes is the most that a quiet service writes in an average step.
+const quietBytes = 4 << 10
+
+// window returns the range that has the lines of a step.
+func (r *reader) window(busy bool) string {
+	if busy {
+		return fmt.Sprintf("[%dms]", r.Step.Milliseconds())
+	}
+	return fmt.Sprintf("[%dms] offset 1ns", r.Step.Milliseconds())
+}
 
 // edge is the beginning or the end of a range, with the number of lines that each service has exactly there.
 type edge struct {
@@ -27,11 +41,13 @@ type edge struct {
 // refinement narrows a log query to some of its lines.
 type refinement func(*syntax.LogQuery) *syntax.LogQuery
 
-// edges returns the edges of both ranges, each once, as if each service had a line there.
+// edges returns the edges of both ranges, each once, as if each busy service had a line there.
 func (r *reader) edges() (edges []edge) {
 	each := map[string]int64{}
-	for name := range r.byName {
-		each[name] = 1
+	for name, s := range r.byName {
+		if s.busy {
+			each[name] = 1
+		}
 	}
 	start, end, back := r.Range.Start, r.Range.End, int64(r.Shift)
 	for _, at := range slices.Compact(slices.Sorted(slices.Values([]int64{start - back, end - back, start, end}))) {
@@ -61,7 +77,7 @@ func (r *reader) countAt(ctx context.Context, edges []edge, refine refinement) (
 			querier.Warn(ctx, res.Warnings...)
 			vector, _ := res.Value.(engine.Vector)
 			for _, series := range vector {
-				if name := series.Labels.Get(r.label); r.byName[name] != nil {
+				if name := series.Labels.Get(r.label); e.lines[name] > 0 {
 					counted[i].lines[name] = int64(series.Points[0].V)
 				}
 			}

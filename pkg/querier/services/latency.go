@@ -101,12 +101,12 @@ func (r *reader) measure(ctx context.Context, names []string, of func(string) ([
 		return err
 	}
 
-	type key struct{ name, stages string }
+	type key struct{ name, stages, window string }
 	groups := map[key][]string{}
 	chosen := map[key]engine.CatalogueField{}
 	for i, name := range names {
 		if f, ok := latencyField(fields[i]); ok {
-			k := key{f.Name, unwrapping(f)}
+			k := key{f.Name, unwrapping(f), r.window(r.byName[name].busy)}
 			groups[k] = append(groups[k], name)
 			chosen[k] = f
 		}
@@ -114,7 +114,7 @@ func (r *reader) measure(ctx context.Context, names []string, of func(string) ([
 
 	for k, group := range groups {
 		text := fmt.Sprintf(`quantile_over_time(0.95, %s %s | __error__="" %s) by (%s)`,
-			r.selector(group), k.stages, r.window(), r.label)
+			r.selector(group), k.stages, k.window, r.label)
 		err := r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
 			if s.Latency == nil {
 				s.Latency = &Latency{Name: k.name, Stages: k.stages, P95: make([]*float64, 2*r.steps())}

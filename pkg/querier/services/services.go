@@ -60,6 +60,8 @@ type Service struct {
 
 	// belowError counts the lines with a lower level, if the service has no errors.
 	belowError []int64
+	// busy is set if the service has more than quietBytes a step in one of the ranges (edges.go).
+	busy bool
 }
 
 // reader runs the queries of one overview.
@@ -147,6 +149,9 @@ func (r *reader) list(ctx context.Context) error {
 			if r.byName[s.Name] == nil && len(r.byName) < MaxServices {
 				r.byName[s.Name] = s
 			}
+			if listed := r.byName[s.Name]; listed != nil && v.Total() > quietBytes*int64(r.steps()) {
+				listed.busy = true
+			}
 		}
 	}
 	return nil
@@ -190,8 +195,9 @@ func (r *reader) count(ctx context.Context, names []string) error {
 	})
 	calm := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return r.byName[name].Errors != nil })
 	if len(calm) > 0 {
-		query := search.BelowError(r.selector(calm))
-		group.Go(func() error { return r.countInto(ctx, query, func(s *Service) *[]int64 { return &s.belowError }) })
+		group.Go(func() error {
+			return r.countInto(ctx, calm, search.BelowError, func(s *Service) *[]int64 { return &s.belowError })
+		})
 	}
 	if err := group.Wait(); err != nil {
 		return err
@@ -211,7 +217,7 @@ func (r *reader) countExactly(
 	ctx context.Context, names []string, refine refinement, edges []edge, list func(*Service) *[]int64,
 ) (counted []edge, err error) {
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return r.countInto(ctx, refine(r.selector(names)), list) })
+	group.Go(func() error { return r.countInto(ctx, names, refine, list) })
 	group.Go(func() (err error) {
 		counted, err = r.countAt(ctx, edges, refine)
 		return err
@@ -223,10 +229,30 @@ func (r *reader) countExactly(
 	return counted, nil
 }
 
-// countInto counts the lines of a query into a list of each service. Without such lines the list stays nil.
-func (r *reader) countInto(ctx context.Context, query *syntax.LogQuery, list func(*Service) *[]int64) error {
-	text := fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, query, r.window())
-	return r.eachPoint(ctx, text, func(s *Service, step int, v float64) { r.allocate(list(s))[step] = int64(v) })
+// countInto counts some of the lines of some services into a list of each. Without such lines the list stays nil.
+func (r *reader) countInto(
+	ctx context.Context, names []string, refine refinement, list func(*Service) *[]int64,
+) error {
+	group, ctx := errgroup.WithContext(ctx)
+	count := func(selected []string, busy bool) {
+		lines := refine(r.selector(selected))
+		text := fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, lines, r.window(busy))
+		group.Go(func() error {
+			return r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
+				if s.busy == busy {
+					r.allocate(list(s))[step] = int64(v)
+				}
+			})
+		})
+	}
+	quiet := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return r.byName[name].busy })
+	if len(quiet) > 0 {
+		count(quiet, false)
+	}
+	if len(quiet) < len(names) {
+		count(names, true) // The selector, and with it the cached results, stay the same when a service gets busy.
+	}
+	return group.Wait()
 }
 
 // allocate returns a list of counts, which it makes if it is nil.
@@ -238,9 +264,6 @@ func (r *reader) allocate(counts *[]int64) []int64 {
 }
 
 func (r *reader) steps() int { return int((r.Range.End - r.Range.Start) / int64(r.Step)) }
-
-// window has the lines of a step: with its end and without its beginning (edges.go).
-func (r *reader) window() string { return fmt.Sprintf("[%dms]", r.Step.Milliseconds()) }
 
 // eachPoint evaluates a metric query at the end of each step of both ranges.
 func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service, step int, v float64)) error {
