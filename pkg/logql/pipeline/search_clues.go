@@ -48,11 +48,7 @@ func (t *term) findClue() *clue {
 	own := t.part == logline.NoPart
 	var key []run
 	if own {
-		// An underscore may stand for punctuation or nesting in the line, so only the text between underscores must
-		// appear.
-		for piece := range strings.SplitSeq(t.Key, "_") {
-			key = append(key, alternative{value: piece}.runs(false)...)
-		}
+		key = runsOfKey(t.Key)
 		slices.SortStableFunc(key, longestFirst)
 	}
 
@@ -82,6 +78,15 @@ func (t *term) findClue() *clue {
 		c.probes = append(c.probes, skipindex.Metadata(holdsPart, nil))
 	}
 	return c.withFilter(func(name string) bool { return mayHold(nil, name, &t.Name) || holdsPart(name) })
+}
+
+// runsOfKey returns the texts that a verbatim line has if it has a key. An underscore may stand for punctuation or
+// nesting in the line, so only the text between underscores must appear.
+func runsOfKey(key string) (runs []run) {
+	for piece := range strings.SplitSeq(key, "_") {
+		runs = append(runs, alternative{value: piece}.runs(false)...)
+	}
+	return runs
 }
 
 // lineProbes returns the alternative probes for a line with all runs. unbounded has the same runs, without a claim

@@ -1,8 +1,6 @@
 package pipeline
 
 import (
-	"strings"
-
 	"logstore/internal/shortcut"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
@@ -26,12 +24,9 @@ func (q question) keyFilter() []skipindex.Predicate {
 		return nil // It has other names, also in a line without a request.
 	}
 
-	// An underscore may stand for punctuation or nesting in the line.
 	var probe skipindex.Probe
-	for piece := range strings.SplitSeq(q.name, "_") {
-		for _, r := range (alternative{value: piece}).runs(false) {
-			probe = probe.And(r.probe())
-		}
+	for _, r := range runsOfKey(q.name) {
+		probe = probe.And(r.probe())
 	}
 	if probe.Blind() {
 		return nil
