@@ -2,6 +2,7 @@
 """Compares searches with hand-written LogQL on the recorded logs, and times the screens of the web page.
 
     search.py BINARY LOGS DIRECTORY [WORD FIELD]
+    search.py --pipes VICTORIALOGS BINARY LOGS DIRECTORY [TIMES]    (see --pipes --help)
 
 WORD is a frequent word and FIELD a field, for logs other than the recorded ones. With them only the page is timed.
 
@@ -21,6 +22,7 @@ import urllib.parse
 import urllib.request
 
 import page_requests
+import search_pipes
 
 RUNS = 7
 SPAN = 12 * 3600
@@ -156,6 +158,9 @@ def main(binary, logs, directory, *page):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (4, 6):
+    if sys.argv[1:2] == ["--pipes"]:
+        search_pipes.main(sys.argv[2:])
+    elif len(sys.argv) in (4, 6):
+        main(*map(os.path.abspath, sys.argv[1:4]), *sys.argv[4:])
+    else:
         sys.exit(__doc__)
-    main(*map(os.path.abspath, sys.argv[1:4]), *sys.argv[4:])
