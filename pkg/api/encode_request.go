@@ -121,7 +121,7 @@ func (e *encoder) request(reader *logline.Reader, line []byte, metadata labels.L
 	} else {
 		e.raw(`"request":{"in":"fields"`)
 	}
-	for part := range logline.Parts {
+	for part := range logline.Route { // The route is not written in the line.
 		if value := request.Append(nil, part); len(value) > 0 {
 			e.raw(`,"` + part.String() + `":`)
 			e.string(string(value))

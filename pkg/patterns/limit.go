@@ -22,7 +22,7 @@ func limit(patterns []Pattern, n int) (_ []Pattern, cut bool) {
 	}
 
 	cut = len(known) > n
-	for depth := maxSegments; depth > 0 && len(known) > n; depth-- {
+	for depth := logline.MaxRouteSegments; depth > 0 && len(known) > n; depth-- {
 		for i := n / 2; i < len(known); i++ {
 			known[i].shorten(depth)
 		}

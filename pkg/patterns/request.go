@@ -122,7 +122,7 @@ func pathPiece(line string, start, path int) (piece, string) {
 		}
 		next = line[end : path+i+1]
 	}
-	route := routeOf(line[path:end])
+	route := string(logline.AppendRoute(nil, []byte(line[path:end])))
 	p := piece{from: start, to: end + len(next), text: line[start:path] + route + next}
 	if next == "?" {
 		route += next + miner.Wildcard

@@ -2,39 +2,19 @@ package patterns
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/patterns/miner"
 )
 
 const (
-	// maxSegments is the number of segments of a path after which the rest is a wildcard, and maxSegmentBytes the
-	// length from which a segment is an ID.
-	maxSegments     = 12
-	maxSegmentBytes = 64
 	// minNames is the number of different segments in one place from which they are names, such as those of users.
 	minNames = 40
 	// standsOut is the factor by which a segment must have more lines than the median of such names to be kept.
 	standsOut = 5
 )
-
-var apiVersion = regexp.MustCompile(`^v\d\d?(\.\d\d?|(alpha|beta)\d?)?$`)
-
-// routeOf returns a copy of a path with wildcards for its IDs: the segments with a digit, except for versions such as
-// v1, and those that cannot stand in a pattern.
-func routeOf(path string) string {
-	segments := strings.SplitN(path, "/", maxSegments+1)
-	for i, s := range segments {
-		isID := strings.ContainsAny(s, "0123456789@<") && !apiVersion.MatchString(s)
-		if isID || len(s) >= maxSegmentBytes || !utf8.ValidString(s) || i == maxSegments && s != "" {
-			segments[i] = miner.Wildcard
-		}
-	}
-	return strings.Clone(strings.Join(segments, "/"))
-}
 
 // foldNames replaces the segments of paths that are names by wildcards. A name has no digit that gives it away, so that
 // only the number of its siblings does. The caller merges the patterns that have become equal.
@@ -43,7 +23,7 @@ func foldNames(patterns []Pattern) {
 		pattern *Pattern
 		name    string
 	}
-	for depth := 1; depth < maxSegments; depth++ {
+	for depth := 1; depth < logline.MaxRouteSegments; depth++ {
 		byParent := map[string][]place{}
 		for i := range patterns {
 			p := &patterns[i]

@@ -57,7 +57,8 @@ type Field struct {
 	Aside bool
 	// Colon is set for name:value, which may just as well be an address or a place in a file.
 	Colon bool
-	// Inferred is set for a duration that Lookup has found under another name or in a phrase, outside of a request.
+	// Inferred is set for a duration that Lookup has found under another name or in a phrase, outside of a request,
+	// and for a route that is no field of that name.
 	Inferred bool
 }
 

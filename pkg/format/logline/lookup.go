@@ -6,7 +6,7 @@ import "unicode/utf8"
 // values of Values, and the parts of the line's request under their names. The duration of a request ends in "s".
 //
 // In plain text the request comes first, and in JSON and logfmt the line's own field. But a field such as status=failed
-// does not hide the status of the request.
+// does not hide the status of the request, and a field route comes first in every format.
 func (r *Reader) Lookup(line []byte, name string, yield func(*Field) bool) {
 	part := PartNamed(name)
 	if part == NoPart {
@@ -18,7 +18,7 @@ func (r *Reader) Lookup(line []byte, name string, yield func(*Field) bool) {
 		r.lookupDuration(line, yield)
 		return
 	}
-	if FormatOf(line) == Text {
+	if FormatOf(line) == Text && part != Route {
 		if !r.yieldPart(line, part, yield) {
 			r.Values(line, name, yield)
 		}
@@ -47,7 +47,7 @@ func (r *Reader) yieldPart(line []byte, part Part, yield func(*Field) bool) bool
 		return false
 	}
 
-	r.field = Field{Name: append(r.field.Name[:0], part.String()...), Value: r.part}
+	r.field = Field{Name: append(r.field.Name[:0], part.String()...), Value: r.part, Inferred: part == Route}
 	yield(&r.field)
 	return true
 }

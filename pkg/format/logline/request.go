@@ -29,6 +29,8 @@ type Request struct {
 
 	// latency is the best duration among the fields, with or without a unit.
 	latency Latency
+	// route is the value of RouteAttribute.
+	route []byte
 }
 
 // Part is a part of a request.
@@ -45,11 +47,15 @@ const (
 	UserAgent
 	Referrer
 	Bytes
+	// Route is the http.route of the request, or else the result of AppendRoute for its path.
+	Route
 	// Parts is the end of the parts.
 	Parts
 )
 
-var partNames = [Parts]string{"", "status", "method", "path", "duration", "client", "user_agent", "referrer", "bytes"}
+var partNames = [Parts]string{
+	"", "status", "method", "path", "duration", "client", "user_agent", "referrer", "bytes", "route",
+}
 
 // String returns the name by which users ask for the part.
 func (p Part) String() string { return partNames[p] }
@@ -71,6 +77,8 @@ func (a *Request) Append(dst []byte, p Part) []byte {
 		return strconv.AppendInt(dst, int64(a.Status), 10)
 	case p == Duration && a.HasDuration:
 		return appendSeconds(dst, a.Duration)
+	case p == Route && a.route == nil:
+		return AppendRoute(dst, a.Path)
 	}
 
 	if text := a.text(p); text != nil && string(*text) != "-" {
@@ -100,6 +108,7 @@ func (a *Request) text(p Part) *[]byte {
 		UserAgent: &a.UserAgent,
 		Referrer:  &a.Referrer,
 		Bytes:     &a.Bytes,
+		Route:     &a.route,
 	}[p]
 }
 
@@ -114,6 +123,9 @@ func (r *Reader) Request(line []byte, last Part) (Request, bool) {
 	format := FormatOf(line)
 	if format == Text {
 		if a, ok := parseAccess(line, last); ok {
+			if last == Route {
+				a.route = r.routeInPairs(line)
+			}
 			return a, true
 		}
 	}
@@ -136,7 +148,11 @@ func (r *Reader) Request(line []byte, last Part) (Request, bool) {
 	if message == nil && format == Logfmt {
 		message = line // An access log may begin with a pair.
 	}
-	return parseAccess(message, last)
+	a, ok := parseAccess(message, last)
+	if ok {
+		a.route = fields.found.route
+	}
+	return a, ok
 }
 
 func isMessage(name []byte) bool {

@@ -17,6 +17,9 @@ func (p Part) NamedBy(name []byte) bool {
 	if p == Duration {
 		return IsLatencyName(name)
 	}
+	if p == Route {
+		p = Path
+	}
 	return hasEnding(name, partEndings[p]...)
 }
 
@@ -41,7 +44,7 @@ func hasEnding(name []byte, endings ...string) bool {
 // RequestFields finds a request among named values: the fields of a line, or the structured metadata of an entry. Of
 // the values with the best name for a part (request_names.go), the first counts.
 type RequestFields struct {
-	// Last is the last part that is read. Method, path and status always are.
+	// Last is the last part that is read. Method, path and status always are, and beside Route no other part is.
 	Last Part
 	// Pathless is set if a method and a status suffice, as they do in the attributes of OpenTelemetry.
 	Pathless bool
@@ -54,6 +57,9 @@ type RequestFields struct {
 // Add looks at one field, and returns the part that it holds. The request retains the value.
 func (r *RequestFields) Add(name, value []byte) Part {
 	a := &r.found
+	if r.Last == Route && a.route == nil && len(value) > 0 && hasEnding(name, "httproute") {
+		a.route = value
+	}
 	if status := statusOf(value); status != 0 && Status.NamedBy(name) {
 		if r.take(Status, name) {
 			a.Status = status
@@ -105,6 +111,9 @@ func isOwnStatus(name []byte) bool {
 
 func (r *RequestFields) addDetail(name, value []byte) Part {
 	a := &r.found
+	if r.Last == Route {
+		return NoPart
+	}
 	if r.Last >= Duration {
 		isBest := a.latency.Add(name, value, false)
 		if a.Duration, a.HasDuration = a.latency.known, a.latency.knownRank != 0; isBest {
@@ -112,7 +121,7 @@ func (r *RequestFields) addDetail(name, value []byte) Part {
 		}
 	}
 
-	for p := Client; p <= r.Last && p < Parts; p++ {
+	for p := Client; p <= r.Last && p < Route; p++ {
 		if p.NamedBy(name) && r.take(p, name) {
 			*a.text(p) = value
 			return p
@@ -130,12 +139,14 @@ func (r *RequestFields) settled() bool {
 // Partial returns the parts that were found, even if they make no request.
 func (r *RequestFields) Partial() Request { return r.found }
 
-// AppendValue appends the value that searches find under the name of the last part. A duration needs no request.
+// AppendValue appends the value that searches find under the name of the last part. A duration needs no request,
+// and neither does a route that is written as such.
 func (r *RequestFields) AppendValue(dst []byte) []byte {
 	a, ok := r.Request()
 	if r.Last == Duration {
 		return r.found.latency.AppendValue(dst, ok)
 	}
+	a.route = r.found.route
 	return a.Append(dst, r.Last)
 }
 

@@ -27,7 +27,7 @@ func TestRequests(t *testing.T) {
 	for name, example := range requestExamples(t) {
 		request, _ := new(Reader).Request([]byte(example.Line), Parts)
 		var parts []string
-		for part := Status; part < Parts; part++ {
+		for part := Status; part < Route; part++ { // A route is not written in the line.
 			parts = append(parts, string(request.Append(nil, part)))
 		}
 		assert.Equal(t, example.Parts, strings.TrimRight(strings.Join(parts, "|"), "|"), name)
