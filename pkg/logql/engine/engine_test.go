@@ -560,6 +560,7 @@ func TestQuantileWithinMemory(t *testing.T) {
 			Instant: true,
 		}, engine.Limits{Memory: holding(memory)})
 		require.NoError(t, err)
+		require.Equal(t, memory < 1<<20, res.Stats.Parts[0].Estimated > 0)
 		return res.Value.(engine.Vector)[0].Points[0].V
 	}
 	require.Equal(t, (n-1)/2.0, ask(8<<20))

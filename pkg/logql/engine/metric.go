@@ -192,6 +192,9 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 		if err != nil {
 			return nil, err
 		}
+		if slices.ContainsFunc(set.all, (*rangeSeries).hasSketch) {
+			e.q.acct.parts.AddPart(&PartStats{Part: PartOf(agg.Query), Estimated: 1})
+		}
 		if m, err = s.evaluate(set, e.req); err != nil {
 			return nil, err
 		}

@@ -16,6 +16,8 @@ type PartStats struct {
 	Streams, Chunks, Counted, Skipped, Described, Columnar, Read int64
 	// ByVocabulary counts those of Columnar whose line filters or searched words were answered by a vocabulary.
 	ByVocabulary int64
+	// Estimated counts the scans in which some values come from sketches.
+	Estimated int64
 	// Bytes and Lines are what was decompressed and walked.
 	Bytes, Lines int64
 	// Reasons counts the decompressed blocks by why their lines were needed.
@@ -26,14 +28,14 @@ type PartStats struct {
 func PartOf(q *syntax.LogQuery) uint64 { return xxhash.Sum64String(q.String()) }
 
 // Fields returns all numbers, in a stable order. Members of earlier releases know only the first ones, so each number
-// keeps its place: ByVocabulary follows the reasons that were there before it.
+// keeps its place: ByVocabulary and Estimated follow the reasons that were there before them.
 func (p *PartStats) Fields() []*int64 {
-	fields := append(make([]*int64, 0, 10+len(p.Reasons)),
+	fields := append(make([]*int64, 0, 11+len(p.Reasons)),
 		&p.Streams, &p.Chunks, &p.Counted, &p.Skipped, &p.Described, &p.Columnar, &p.Read, &p.Bytes, &p.Lines)
 	for i := range p.Reasons {
 		fields = append(fields, &p.Reasons[i])
 		if blockplan.Reason(i) == blockplan.NoCatalogue {
-			fields = append(fields, &p.ByVocabulary)
+			fields = append(fields, &p.ByVocabulary, &p.Estimated)
 		}
 	}
 	return fields

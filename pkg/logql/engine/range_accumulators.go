@@ -57,3 +57,18 @@ func useQuantile(p *rangePlan) {
 func useDistinct(p *rangePlan) {
 	p.newAccumulator = func(*buckets) accumulator { return &distinctAccumulator{room: &p.exact} }
 }
+
+// hasSketch reports whether a series has given up some of its exact values.
+func (s *rangeSeries) hasSketch() bool {
+	switch a := s.accumulator.(type) {
+	case *quantileAccumulator:
+		return a.sketches != nil
+	case *distinctAccumulator:
+		for _, set := range a.sets {
+			if set.sketch != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
