@@ -15,6 +15,9 @@ import (
 // refuseSearch refuses a query with the LogQL of a search, or with [*] in a JSON path. A request outlives a rollback
 // and a move back to Loki, and neither could apply it.
 func refuseSearch(q *syntax.LogQuery) error {
+	if syntax.RefuseFound(q) != nil {
+		return refuse("invalid query: %s", searchexpr.NeedsRange)
+	}
 	for _, stage := range q.Stages {
 		if p, ok := stage.(*syntax.JSONParser); ok && slices.ContainsFunc(p.Extractions, pipeline.MakesList) {
 			return refuse("invalid query: Loki cannot read [*] in %s, so a delete request must not have it. "+

@@ -27,6 +27,9 @@ const maxSoughtHashes = 16
 // SeekIDs returns the search for the first of the predicates that ID sets can answer, or nil if there is none.
 func SeekIDs(predicates []Predicate) IDSearch {
 	for _, d := range predicates {
+		if len(d) > maxSoughtHashes*maxSoughtHashes {
+			continue // A value has only a few probes, so these have too many hashes.
+		}
 		if search, ok := IDSearch(nil).with(d); ok && len(search.Hashes()) <= maxSoughtHashes {
 			return search
 		}

@@ -47,7 +47,7 @@ func (t *term) findClue() *clue {
 	// A part of a request has no key, and what surrounds its value is not known.
 	own := t.part == logline.NoPart
 	var key []run
-	if own {
+	if own && t.found == nil { // Probing the key anew with each of thousands of values would rule out little more.
 		key = runsOfKey(t.Key)
 		slices.SortStableFunc(key, longestFirst)
 	}
@@ -97,13 +97,15 @@ func runsOfKey(key string) (runs []run) {
 // probe in blocks without such lines.
 func lineProbes(runs, unbounded []run) skipindex.Predicate {
 	var plain, joined skipindex.Probe
-	for i := range runs {
-		plain = plain.And(runs[i].probe())
+	for i := range unbounded {
 		joined = joined.And(unbounded[i].probe())
 	}
 
 	if either := (skipindex.Predicate{joined}); slices.Equal(runs, unbounded) || either.SeeksID() {
 		return either
+	}
+	for i := range runs {
+		plain = plain.And(runs[i].probe())
 	}
 	return skipindex.Predicate{plain, joined.OnlyIn(mayJoinValues)}
 }
@@ -124,6 +126,16 @@ func (t *term) alternatives(test *valueTest) (out guard) {
 
 	if len(out) == 0 {
 		return guard{{}}
+	}
+	for i := 0; t.part == logline.Route && i < len(out); i++ {
+		// The wildcards of a route are not in its line, and a part of a value may have a part of a wildcard.
+		marks := logline.RouteWildcard
+		if out[i].whole {
+			marks = marks[:1]
+		}
+		if at := strings.IndexAny(out[i].value, marks); at >= 0 {
+			out[i] = alternative{value: out[i].value[:at]}
+		}
 	}
 	return out
 }

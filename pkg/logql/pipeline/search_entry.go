@@ -106,13 +106,12 @@ func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bo
 	}
 
 	if value == "" {
-		// The duration of a request in the metadata comes before one that is only inferred from the line.
-		timed := part == logline.Duration && MetadataRequest(e.s.meta, part).HasDuration
+		stated := statedInMetadata(e.s.meta, part)
 		var present truth
 		switch {
 		case e.columns == nil:
-			present = e.lineValues(name.Key, inText, !timed, yield)
-		case timed && e.column(valueQuestion(name.Key, inText)).Present:
+			present = e.lineValues(name.Key, inText, !stated, yield)
+		case stated && e.column(valueQuestion(name.Key, inText)).Present:
 			return maybe // A column does not say where its value is from.
 		default:
 			present = e.columnValues(name.Key, part, inText, yield)
@@ -130,6 +129,14 @@ func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bo
 		yield(fieldValue{text: value})
 	}
 	return truthOf(value != "")
+}
+
+// statedInMetadata reports whether the metadata have a part that comes before one that is only inferred from the line.
+func statedInMetadata(meta []model.Pair, part logline.Part) bool {
+	if part == logline.Route {
+		return metadataValue(meta, logline.RouteAttribute) != ""
+	}
+	return part == logline.Duration && MetadataRequest(meta, part).HasDuration
 }
 
 func (e *entryReader) lineValues(key string, inText, inferred bool, yield func(fieldValue) bool) truth {
@@ -285,14 +292,23 @@ func extractStage(st *syntax.Extract, columns *Columnar) stage {
 	return func(s *Stream) boundStage {
 		e := &entryReader{s: s, columns: columns}
 		target := s.pin(st.Label)
+		var converted []byte
 		return func(line []byte) ([]byte, bool) {
 			e.line = line
 			var value string
 			var known bool
-			if st.Request {
+			switch {
+			case st.Request:
 				value, known = e.requestPart(part)
-			} else {
+			case st.Convert == syntax.ToValues:
+				converted, known = e.appendValues(converted[:0], &name, part)
+				value = text(converted)
+			default:
 				value, known = e.firstValue(&name, part)
+				if value != "" && st.Convert != "" {
+					converted = appendConverted(converted[:0], st, value)
+					value = text(converted)
+				}
 			}
 
 			if value != "" {

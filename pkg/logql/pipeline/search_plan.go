@@ -125,6 +125,8 @@ func (c *clause) childrenWithin(stream labels.Labels) (*clause, truth) {
 type term struct {
 	searchexpr.Name
 	tests []valueTest
+	// found has the texts of the tests if they are the values of a subsearch.
+	found map[string]bool
 	// part is the part of a request that has the name, if there is one.
 	part logline.Part
 	// scale has the units of plain numbers.
@@ -173,6 +175,13 @@ func newTerm(source *searchexpr.Term) (*term, error) {
 		v.inText = t.Kind != searchexpr.Level || !namesLevel
 		t.inText = t.inText || v.inText
 		t.tests = append(t.tests, v)
+	}
+
+	if source.Found && !t.aboutLevel() {
+		t.found = make(map[string]bool, len(t.tests))
+		for i := range t.tests {
+			t.found[t.tests[i].Text] = true
+		}
 	}
 
 	for level := logline.Trace; level < logline.Unknown && t.aboutLevel(); level++ {
@@ -228,6 +237,9 @@ type fieldValue struct {
 
 // accepts reports whether a value passes one of the tests.
 func (t *term) accepts(cpu *cpupool.Slot, v fieldValue) bool {
+	if t.found != nil {
+		return t.found[v.text]
+	}
 	for i := range t.tests {
 		test := &t.tests[i]
 		// An object equals only its own text, which the list of fields offers for the elements of an array.

@@ -17,7 +17,7 @@ var refusals = []struct {
 	{
 		regexp.MustCompile(`^(?:\|[=~>]?|![=~])(?:[\s"]|$)`),
 		"unexpected operator",
-		"a search has no pipes: write AND, OR or NOT, use LogQL for statistics, or put the text in double quotes",
+		"a search has no line filters: write the word, AND, OR or NOT, or put the text in double quotes",
 	},
 	{
 		regexp.MustCompile(`^(?:_time:|(?:earliest|latest)=(?:[-@]|now))`),
@@ -56,6 +56,7 @@ var lookalikes = []struct {
 		regexp.MustCompile(`^/[^/]*[.+*?|\[(\\^$].*/i?$|^[~^]|\.\+|\.\*.|\[\w-\w\]|\w\$$`),
 		`A regular expression is written name=~"...".`,
 	},
+	{regexp.MustCompile(`\|(?:stats|top|histogram|sort|limit)$|\w\|$`), "A pipe needs a space on each side of its |."},
 	{regexp.MustCompile(`\||&&|^&$`), "The operators are AND and OR, with spaces around them."},
 	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches are not fuzzy, and have no boosts."},
 	{regexp.MustCompile(`^[^=]*\?[^=]*$|^%.*\pL$|\pL%$`), "The only wildcard is the star."},

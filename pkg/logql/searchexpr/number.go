@@ -22,12 +22,34 @@ const (
 	Size
 )
 
+// NoNumber stands in place of the name of a unit for a value that is no quantity.
+const NoNumber = "text"
+
+// String names the unit of Quantity.Base.
+func (u Unit) String() string { return [...]string{"number", "seconds", "bytes"}[u] }
+
 // Quantity is a number. A duration is in nanoseconds, and a size in bytes.
 type Quantity struct {
 	Value float64
 	Unit  Unit
 	// exact is the text of a plain number that is too large for Value to tell it from its neighbours.
 	exact string
+}
+
+// Base returns a duration in seconds, a size in bytes, and a plain number as it is.
+func (q Quantity) Base() float64 {
+	if q.Unit == Duration {
+		return q.Value / float64(time.Second)
+	}
+	return q.Value
+}
+
+// Scaled returns the float that a number is parsed to if it is written with this mantissa and this power of ten.
+func Scaled(mantissa int64, exponent int) float64 {
+	var buf [32]byte
+	text := append(strconv.AppendInt(buf[:0], mantissa, 10), 'e')
+	v, _ := strconv.ParseFloat(string(strconv.AppendInt(text, int64(exponent), 10)), 64) // An overflow is infinite.
+	return v
 }
 
 // maxExact is the first integer that shares its float with another one.

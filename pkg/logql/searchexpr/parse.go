@@ -1,6 +1,7 @@
 package searchexpr
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -37,6 +38,8 @@ type parser struct {
 	pos   int
 	depth int
 	terms int
+	// foundValues counts the values of the lists that have replaced subsearches.
+	foundValues int
 	// group is the term whose values are being read, as in status:(502 OR 404). In a list, commas separate them.
 	group *Term
 	list  bool
@@ -46,10 +49,25 @@ type parser struct {
 	err *Error
 }
 
-// Parse reads the search that begins at an offset of a text.
+// Parse reads the search that begins at an offset of a text. The search must be a predicate on one entry.
 func Parse(text string, offset int) (*Search, *Error) {
-	if len(text) > MaxBytes {
-		return nil, &Error{Offset: MaxBytes, Message: fmt.Sprintf("a search has at most %d bytes", MaxBytes)}
+	s, err := ParsePiped(text, offset)
+	if err == nil {
+		err = cmp.Or(s.RefuseSubsearch(), s.RefusePipes())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// ParsePiped is Parse for a search that may have pipes and subsearches.
+func ParsePiped(text string, offset int) (*Search, *Error) {
+	tooLong := func() *Error {
+		return &Error{Offset: MaxBytes, Message: fmt.Sprintf("a search has at most %d bytes", MaxBytes)}
+	}
+	if len(text) > MaxBytes+MaxFoundBytes || (len(text) > MaxBytes && !strings.Contains(text, FoundMark)) {
+		return nil, tooLong()
 	}
 	if !utf8.ValidString(text) {
 		return nil, &Error{Offset: offset, Message: "invalid UTF-8"}
@@ -57,13 +75,37 @@ func Parse(text string, offset int) (*Search, *Error) {
 
 	p := &parser{Search: Search{Text: text}, pos: offset}
 	p.Nodes = p.sequence()
+	p.Pipes = p.pipes(false)
 	if p.pos < len(text) {
 		p.fail(p.pos, "unexpected )", quoteParentheses)
 	}
 	if p.err != nil {
 		return nil, p.err
 	}
+	if len(text)-p.FoundBytes > MaxBytes {
+		return nil, tooLong()
+	}
 	return &p.Search, nil
+}
+
+// RefusePipes returns an error if the search has pipes.
+func (s *Search) RefusePipes() *Error {
+	if s.Pipes.Written == nil {
+		return nil
+	}
+	return &Error{
+		Offset:  s.Pipes.Written[0].From,
+		Message: "only a search without pipes can stand here",
+		Hint:    "logstore search runs pipes, and shows the LogQL of each column",
+	}
+}
+
+// RefuseSubsearch returns an error if the search has a subsearch.
+func (s *Search) RefuseSubsearch() *Error {
+	if s.Subsearches == nil {
+		return nil
+	}
+	return &Error{Offset: s.Subsearches[0].From, Message: NeedsRange, Hint: "run it with logstore search"}
 }
 
 const quoteParentheses = "put text with parentheses in double quotes"
@@ -82,10 +124,10 @@ func (p *parser) rest() string {
 	return rest
 }
 
-// ended reports whether the text or a group ends here.
+// ended reports whether the text or a group ends here, or the pipes begin.
 func (p *parser) ended() bool {
 	rest := p.rest()
-	return rest == "" || rest[0] == ')'
+	return rest == "" || rest[0] == ')' || (p.group == nil && bar.MatchString(rest))
 }
 
 var (
@@ -214,6 +256,8 @@ func (p *parser) parenthesized() *Node {
 	switch {
 	case p.rest() == "":
 		p.fail(open, "this parenthesis is not closed", quoteParentheses)
+	case p.rest()[0] == '|':
+		p.fail(p.pos, "a pipe cannot stand in parentheses", "write OR, or put text with a | in double quotes")
 	case len(nodes) == 0:
 		p.fail(p.pos, "expected a term", quoteParentheses)
 	default:
@@ -248,6 +292,6 @@ func anyOf(list []*Node) *Node {
 }
 
 func mergeable(a, b *Node) bool {
-	sameName := a.Term != nil && b.Term != nil && a.Term.Name == b.Term.Name
+	sameName := a.Term != nil && b.Term != nil && a.Term.Name == b.Term.Name && !a.Term.Found && !b.Term.Found
 	return !a.Not && !b.Not && (sameName || a.Words != nil && b.Words != nil)
 }

@@ -157,11 +157,7 @@ func (p *parser) field(name, operator string) *Node {
 
 	var n *Node
 	if op == ":" && strings.HasPrefix(p.Text[p.pos:], "(") {
-		p.group = &t
-		p.list = list
-		n = p.parenthesized()
-		p.group = nil
-		p.list = false
+		n = p.valuesOrSubsearch(&t, list, negated)
 	} else {
 		n = p.value(t, op)
 	}
@@ -175,6 +171,10 @@ func (p *parser) value(t Term, op string) *Node {
 		return p.text()
 	}
 
+	if op == ":" && strings.HasPrefix(p.Text[p.pos:], FoundMark) {
+		return p.found(t)
+	}
+
 	test := p.test(&t.Name, op)
 	absent := !test.Any && test.Text == "" && test.Bounds == nil
 	if t.Typed == "_exists_" || t.Typed == "_missing_" { // Lucene
@@ -186,7 +186,11 @@ func (p *parser) value(t Term, op string) *Node {
 		test = Test{Span: test.Span, Any: true}
 	}
 	t.Tests = []Test{test}
+	return nodeOf(t, absent)
+}
 
+// nodeOf returns the node of a term, which is negated if the term asks for an absent field.
+func nodeOf(t Term, absent bool) *Node {
 	// The @ is Datadog's mark of a field, or a part of the key, as in @timestamp.
 	unmarked, ok := strings.CutPrefix(t.Typed, "@")
 	if !ok || unmarked == "" {

@@ -20,6 +20,12 @@ type Search struct {
 	Nodes []*Node
 	// Remarks are about the parts that other query languages read differently.
 	Remarks []Remark
+	// FoundBytes is the length of the lists that have replaced subsearches.
+	FoundBytes int
+
+	// Pipes and Subsearches are set only by ParsePiped. A subsearch comes before those within it.
+	Pipes       Pipes
+	Subsearches []*Subsearch
 }
 
 // Span is the byte range of a part of a search.
@@ -36,7 +42,8 @@ type Remark struct {
 	Span
 }
 
-// Node has words, a term or children. A conjunction without children matches every entry.
+// Node has words, a term, a subsearch or children. Without children, a conjunction matches every entry, and a
+// disjunction none.
 type Node struct {
 	Span
 	Not bool
@@ -44,8 +51,14 @@ type Node struct {
 	Or       bool
 	Children []*Node
 	// Words are alternatives.
-	Words []Word
-	Term  *Term
+	Words     []Word
+	Term      *Term
+	Subsearch *Subsearch
+}
+
+// MatchesAll reports whether the node is an empty conjunction, as a star is.
+func (n *Node) MatchesAll() bool {
+	return !n.Not && !n.Or && n.Words == nil && n.Term == nil && n.Children == nil && n.Subsearch == nil
 }
 
 // Word is a text that an entry contains, in any case. Any characters but white space may stand between its pieces.
@@ -67,6 +80,8 @@ type Term struct {
 	Name
 	NameSpan Span
 	Tests    []Test
+	// Found is set if the tests are the values of a subsearch. They all compare text, and there may be thousands.
+	Found bool
 }
 
 // Test is a condition on one value. Without Any, Pattern and Bounds, the value must equal Text.
@@ -147,7 +162,7 @@ func (t *Term) matcher(label string) *labels.Matcher {
 // label of a service is ServiceName.
 func (n *Node) Matcher() (m *labels.Matcher) {
 	switch t := n.Term; {
-	case t == nil:
+	case t == nil || t.Found:
 	case t.Kind == Service:
 		m = t.matcher(ServiceName)
 	case t.Kind == Field, t.Kind == StreamLabel:

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/labelmatch"
+	"logstore/pkg/logql/searchexpr"
 )
 
 // maxDepth bounds the parentheses and functions inside each other.
@@ -30,6 +31,9 @@ func parse(query string, budget *Budget) (Expr, error) {
 		return nil, err
 	}
 	expr, err := p.parseQuery()
+	if problem, ok := errors.AsType[*ParseError](err); ok && searchexpr.MentionsSubsearch(query) {
+		problem.Message, problem.Hint = searchexpr.NeedsRange, "it is no part of LogQL: run it with logstore search"
+	}
 	if err != nil {
 		return nil, err
 	}

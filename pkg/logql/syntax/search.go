@@ -1,6 +1,7 @@
 package syntax
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -45,7 +46,25 @@ type Extract struct {
 	Name  string
 	// Request is set if the name is a part of the entry's request, and fields of that name do not count.
 	Request bool
+	// Convert, unless it is empty, says what the label gets in place of the value. Args are its arguments.
+	Convert string
+	Args    []float64
 }
+
+// The conversions of an Extract, by the names of their functions.
+const (
+	// ToNumber gives seconds, bytes or a bare number. An argument rounds it down to so many significant digits.
+	ToNumber = "number"
+	// ToUnit gives the name of a searchexpr.Unit, or searchexpr.NoNumber.
+	ToUnit = "unit"
+	// ToBucket gives the greatest of its ascending arguments that does not exceed the number.
+	ToBucket = "bucket"
+	// ToValues gives all values of the name, each in quotes and after a space.
+	ToValues = "values"
+)
+
+// MaxDigits is the number of significant digits that every float keeps.
+const MaxDigits = 15
 
 func (*Search) stage()  {}
 func (*Extract) stage() {}
@@ -55,11 +74,15 @@ func (s *Search) String() string {
 }
 
 func (s *Extract) String() string {
-	function := "field"
+	function := cmp.Or(s.Convert, "field")
 	if s.Request {
 		function = "request"
 	}
-	return "| label_format " + s.Label + "=" + readable("{{"+function+" "+strconv.Quote(s.Name)+"}}")
+	call := []string{function, strconv.Quote(s.Name)}
+	for _, arg := range s.Args {
+		call = append(call, strconv.FormatFloat(arg, 'g', -1, 64))
+	}
+	return "| label_format " + s.Label + "=" + readable("{{"+strings.Join(call, " ")+"}}")
 }
 
 // readable returns a string of LogQL, in backquotes if that spares escapes.
@@ -104,7 +127,7 @@ func regexpsOf(search *searchexpr.Search) (out []string) {
 		for _, word := range n.Words {
 			out = append(out, word.Regexp())
 		}
-		if n.Term == nil {
+		if n.Term == nil || n.Term.Found {
 			continue
 		}
 		for _, test := range n.Term.Tests {
@@ -114,7 +137,8 @@ func regexpsOf(search *searchexpr.Search) (out []string) {
 	return out
 }
 
-var extractTemplate = regexp.MustCompile(`^\{\{\s*(field|request)\s+("(?:[^"\\]|\\.)+")\s*\}\}$`)
+var extractTemplate = regexp.MustCompile(
+	`^\{\{\s*(field|request|number|unit|bucket|values)\s+("(?:[^"\\]|\\.)+")((?:\s+[-+\d.e]+)*)\s*\}\}$`)
 
 // asExtract returns the Extract that a label_format stands for, or else the label_format.
 func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
@@ -133,11 +157,74 @@ func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
 			return nil, p.fail(at, "invalid name "+clip(m[2]), "")
 		case request && logline.PartNamed(name) == logline.NoPart:
 			return nil, p.fail(at, "invalid part of a request "+clip(m[2]),
-				"expected status, method, path, duration, client, user_agent, referrer or bytes")
+				"expected status, method, path, route, duration, client, user_agent, referrer or bytes")
 		}
-		return &Extract{Label: op.Name, Name: name, Request: request}, nil
+
+		extract := &Extract{Label: op.Name, Name: name, Request: request}
+		if m[1] != "field" && !request {
+			extract.Convert = m[1]
+		}
+		if !extract.setArgs(strings.Fields(m[3])) {
+			return nil, p.fail(at, "invalid arguments of "+m[1],
+				"after the name, number may have 1 to 15 as its digits, and bucket needs ascending bounds")
+		}
+		return extract, nil
 	}
 	return stage, nil
+}
+
+// setArgs reports whether the arguments are valid.
+func (s *Extract) setArgs(texts []string) bool {
+	for _, text := range texts {
+		arg, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			return false
+		}
+		s.Args = append(s.Args, arg)
+	}
+	switch {
+	case s.Convert == ToBucket:
+		return s.Args != nil && slices.IsSorted(s.Args)
+	case s.Convert == ToNumber && len(texts) == 1:
+		digits, _ := strconv.Atoi(texts[0])
+		return digits >= 1 && digits <= MaxDigits
+	}
+	return s.Args == nil
+}
+
+// HasStage reports whether some stage of an expression, which may be nil, satisfies a condition.
+func HasStage(expr Expr, is func(Stage) bool) (found bool) {
+	Walk(expr, func(e Expr) {
+		if q, ok := e.(*LogQuery); ok {
+			found = found || slices.ContainsFunc(q.Stages, is)
+		}
+	})
+	return found
+}
+
+// RefuseFound returns an error if an expression has the values of a subsearch. It is for queries that outlast the time
+// range in which the values were found.
+func RefuseFound(expr Expr) error {
+	if HasStage(expr, hasFound) {
+		return NewError("", 0, searchexpr.NeedsRange, "name the values, or leave the term out")
+	}
+	return nil
+}
+
+func hasFound(stage Stage) bool {
+	s, ok := stage.(*Search)
+	return ok && s.FoundBytes > 0
+}
+
+// NeedsTables reports whether a stage has something that came with the tables of searches. Release 0.11.0 fails on a
+// conversion and on the values of a subsearch, and finds no route in a request.
+func NeedsTables(stage Stage) bool {
+	route := logline.Route.String()
+	if x, ok := stage.(*Extract); ok {
+		return x.Convert != "" || searchexpr.NameOf(x.Name).Key == route
+	}
+	return hasFound(stage) ||
+		slices.ContainsFunc(SearchedTerms([]Stage{stage}), func(t *searchexpr.Term) bool { return t.Key == route })
 }
 
 // Selection returns the matchers of the query, and those that its searches imply.

@@ -84,7 +84,7 @@ func (g *Group) validateRule(i int) (errs []error) {
 	}
 	if r.Expr == "" {
 		bad("expr", "field 'expr' must be set in rule")
-	} else if _, err := syntax.Parse(r.Expr); err != nil {
+	} else if err := checkExpr(r.Expr); err != nil {
 		kind := "alert"
 		if r.Record != "" {
 			kind = "record"
@@ -138,4 +138,13 @@ func badLabels(set map[string]string) (msgs []string) {
 		}
 	}
 	return msgs
+}
+
+// checkExpr returns an error if a text cannot be the expression of a rule.
+func checkExpr(text string) error {
+	expr, err := syntax.Parse(text)
+	if err != nil {
+		return err
+	}
+	return syntax.RefuseFound(expr)
 }

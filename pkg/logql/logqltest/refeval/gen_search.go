@@ -48,7 +48,8 @@ func (r Random) searchTerm() string {
 		if r.isTimed() && r.IntN(3) > 0 {
 			return r.durationTerm()
 		}
-		return r.of("n>5", "n<=1", "status:5xx", "took>1s", "user:*", "user:t*", "service:a")
+		return r.of("n>5", "n<=1", "status:5xx", "took>1s", "user:*", "user:t*", "service:a", "route:/",
+			`trace:[found "t1" "t2"]`, "user:[found]")
 	default:
 		if value := r.value(name); value != "" && name != "level" {
 			return name + ":" + searchexpr.Quote(value)

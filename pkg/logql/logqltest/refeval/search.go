@@ -102,7 +102,9 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 
 	inText := logline.FormatOf([]byte(l.Text)) == logline.Text
 	new(logline.Reader).Lookup([]byte(l.Text), name.Key, func(f *logline.Field) bool {
-		if request, _ := l.requestInMetadata(logline.Duration).Request(); !f.Inferred || !request.HasDuration {
+		request, _ := l.requestInMetadata(logline.Duration).Request()
+		stated := map[string]bool{"duration": request.HasDuration, "route": l.metadata("http_route") != ""}
+		if !f.Inferred || !stated[name.Key] {
 			values = append(values, found{text: string(f.Value), object: f.Object, inText: inText})
 		}
 		return true

@@ -1,0 +1,79 @@
+package pipeline
+
+import (
+	"slices"
+	"strconv"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// appendConverted appends what an extraction makes of the value of a field, which is not empty.
+func appendConverted(dst []byte, st *syntax.Extract, value string) []byte {
+	q, isNumber := searchexpr.ParseQuantity(value)
+	switch {
+	case st.Convert == syntax.ToUnit && isNumber:
+		return append(dst, q.Unit.String()...)
+	case st.Convert == syntax.ToUnit:
+		return append(dst, searchexpr.NoNumber...)
+	case !isNumber:
+		return dst
+	case st.Convert == syntax.ToBucket:
+		i, isBound := slices.BinarySearch(st.Args, q.Base())
+		if !isBound {
+			i--
+		}
+		if i < 0 {
+			return dst
+		}
+		return strconv.AppendFloat(dst, st.Args[i], 'f', -1, 64)
+	case st.Args != nil:
+		return strconv.AppendFloat(dst, roundDown(q.Base(), int(st.Args[0])), 'g', -1, 64)
+	case q.Unit == searchexpr.Plain:
+		return append(dst, value...)
+	}
+	return strconv.AppendFloat(dst, q.Base(), 'g', -1, 64)
+}
+
+// roundDown returns the greatest number of so many significant digits that does not exceed v. It works on the decimal
+// digits, because arithmetic would round 0.29 down to 0.28.
+func roundDown(v float64, digits int) float64 {
+	var buf [32]byte
+	written := strconv.AppendFloat(buf[:0], v, 'e', -1, 64)
+	e := slices.Index(written, 'e')
+	var mantissa int64
+	seen := 0
+	for _, c := range written[:max(e, 0)] {
+		if c >= '0' {
+			if seen++; seen <= digits {
+				mantissa = 10*mantissa + int64(c-'0')
+			}
+		}
+	}
+	if seen <= digits {
+		return v
+	}
+	if v < 0 {
+		mantissa = -mantissa - 1
+	}
+	exponent, _ := strconv.Atoi(string(written[e+1:]))
+	return searchexpr.Scaled(mantissa, exponent+1-digits)
+}
+
+// appendValues appends all values that an entry has under a name, as searchexpr.CutQuoted reads them.
+func (e *entryReader) appendValues(dst []byte, name *searchexpr.Name, part logline.Part) (_ []byte, known bool) {
+	add := func(v fieldValue) bool {
+		if v.text != "" {
+			dst = strconv.AppendQuote(append(dst, ' '), v.text)
+		}
+		return true
+	}
+	if name.Kind == searchexpr.Field {
+		known = e.values(name, part, true, add) != maybe
+		return dst, known
+	}
+	value, known := e.firstValue(name, part)
+	add(fieldValue{text: value})
+	return dst, known
+}

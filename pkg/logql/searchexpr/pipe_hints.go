@@ -1,0 +1,131 @@
+package searchexpr
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"logstore/internal/didyoumean"
+	"logstore/internal/truncate"
+)
+
+// pipeForms has a hint for each pipe.
+var pipeForms = map[string]string{
+	"stats":     "write | stats count(), p95(duration) as slow by route, method",
+	"top":       "write | top 10 customer",
+	"histogram": "write | histogram duration",
+	"where":     "write | where n>=100",
+	"sort":      "write | sort duration desc",
+	"limit":     "write | limit 10",
+}
+
+// byName turns pairs of some names and their hint into a map.
+func byName(pairs ...string) map[string]string {
+	hints := map[string]string{}
+	for pair := range slices.Chunk(pairs, 2) {
+		for name := range strings.FieldsSeq(pair[0]) {
+			hints[name] = pair[1]
+		}
+	}
+	return hints
+}
+
+// These names are those of Splunk, VictoriaLogs, LogQL and the shell. Each has the nearest form that a search has.
+var (
+	foreignPipes = byName(
+		"head first tail last offset sample", "write | limit 10, or | sort duration desc | limit 10",
+		"order reverse", pipeForms["sort"],
+		"filter search regex grep", "write the terms before the first |, or for the rows of a table | where n>=100",
+		"uniq dedup distinct field_values facets", "write | stats count() by customer, or | top 10 customer",
+		"rare", "write | stats count() as n by customer | sort n | limit 10",
+		"by wc chart tstats eventstats streamstats running_stats total_stats summarize", pipeForms["stats"],
+		"timechart", "write | stats count() by service, and draw the LogQL of its column over time",
+		"bin bucket", pipeForms["histogram"],
+		"fields table keep drop delete", "write | stats count() by a, b; fields only ends id:in(SEARCH | fields id)",
+		"rename copy", "name the column, as in | stats count() as n",
+		"eval math format replace line_format label_format",
+		"for a ratio write | stats share(level>=error), and for other calculations LogQL",
+		"json logfmt spath kv unpack unpack_json unpack_logfmt", "leave it out: a search finds fields without a parser",
+		"rex extract extract_regexp pattern regexp", "write LogQL with its parser pattern or regexp",
+		"join transaction lookup append union", "write id:in(SEARCH | fields id)",
+	)
+	foreignFunctions = byName(
+		"dc distinct_count estdc count_distinct count_uniq_hash uniq distinct", "write count_uniq(customer)",
+		"values list uniq_values mode", pipeForms["top"],
+		"mean average", "write avg(duration)",
+		"p perc exactperc upperperc percentile quantile", "write p95(duration), or p99.9(duration)",
+		"earliest earliest_time first", "write first_seen()",
+		"latest latest_time last", "write last_seen()",
+		"c rate count_if countif count_empty", "write count(), or count() if (level>=error)",
+		"row_max row_min row_any", "write | sort duration desc | limit 1",
+		"histogram", pipeForms["histogram"],
+	)
+	foreignFields = byName(
+		"_time", "lines are listed by time, and stats has first_seen() and last_seen(); put your own field in quotes",
+		"_msg _raw _stream", "name a field such as msg or service; put your own field of this name in quotes",
+	)
+)
+
+func unknown(what, name string) string {
+	if name == "" {
+		return "expected a " + what
+	}
+	return "unknown " + what + " " + Phrase(truncate.Short(name))
+}
+
+func nearestPipe(name string) string {
+	return didyoumean.Nearest(name, slices.Sorted(maps.Keys(pipeForms))...)
+}
+
+func pipeHint(name string) string {
+	switch near := nearestPipe(name); {
+	case foreignPipes[name] != "":
+		return foreignPipes[name]
+	case slices.Contains(functions, name) || percentile.MatchString(name):
+		return pipeForms["stats"]
+	case near != "":
+		return pipeForms[near]
+	}
+	return "the pipes are stats, top, histogram, where, sort and limit; " +
+		"for alternatives write OR, and put text with a | in double quotes"
+}
+
+func functionHint(name string) string {
+	if hint := foreignFunctions[strings.TrimRight(name, "0123456789.")]; hint != "" {
+		return hint
+	}
+	if near := didyoumean.Nearest(name, functions...); near != "" {
+		return "did you mean " + near + "?"
+	}
+	return "the functions are " + strings.Join(functions, ", ") + ", and percentiles such as p95"
+}
+
+func columnHint(name string, names []string) string {
+	if near := didyoumean.Nearest(name, names...); near != "" && name != "" {
+		return "did you mean " + Quote(near) + "?"
+	}
+	quoted := make([]string, len(names))
+	for i := range names {
+		quoted[i] = Quote(names[i])
+	}
+	return "the columns are " + strings.Join(quoted, ", ")
+}
+
+// firstPipe matches a bar and a word that no operator follows. In LogQL that is a stage other than a label filter.
+var firstPipe = regexp.MustCompile(`^\s*\|\s+(\w+)(?:\s*(?:$|[|(])|\s+[^\s=!<>#])`)
+
+// BeginsWithPipe reports whether the text after a selector is meant as the pipes of a search, and not as LogQL.
+func BeginsWithPipe(text string) bool {
+	m := firstPipe.FindStringSubmatch(text)
+	if m == nil {
+		return false
+	}
+	name := strings.ToLower(m[1])
+	switch name {
+	case "json", "logfmt", "unpack", "pattern", "regexp", "regex", "keep", "drop", "distinct", "line_format",
+		"label_format":
+		return false
+	}
+	return foreignPipes[name] != "" || nearestPipe(name) != ""
+}

@@ -1,0 +1,150 @@
+package searchexpr
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The functions of columns.
+const (
+	Count     = "count"
+	Share     = "share"
+	CountUniq = "count_uniq"
+	Sum       = "sum"
+	Min       = "min"
+	Max       = "max"
+	Avg       = "avg"
+	FirstSeen = "first_seen"
+	LastSeen  = "last_seen"
+	// Percentile is written median, or with its number, as in p95.
+	Percentile = "median"
+)
+
+var (
+	functions  = []string{Count, Share, CountUniq, Sum, Min, Max, Avg, Percentile, FirstSeen, LastSeen}
+	percentile = regexp.MustCompile(`^p(?:100|\d\d?(?:\.\d+)?)$`)
+)
+
+// Column is a figure of each group.
+type Column struct {
+	// Span is the column as it was written, without its name.
+	Span
+	Name string
+	Func string
+	// Field is the argument, if that is a field. Count then counts the lines that have the field.
+	Field string
+	// Quantile is the rank of a Percentile, from 0 to 1.
+	Quantile float64
+	// If must all match a line that counts. It has the argument of Share.
+	If []*Node
+}
+
+// ReadsNumbers reports whether the column summarizes the numbers of its field.
+func (c *Column) ReadsNumbers() bool { return c.Field != "" && c.Func != Count && c.Func != CountUniq }
+
+func (p *parser) stats(out *Pipes) {
+	if p.take("by") {
+		p.groups(out)
+	}
+	for more := true; more; more = p.take(",") {
+		if len(out.Columns) == MaxColumns {
+			p.fail(p.pos, fmt.Sprintf("stats has at most %d columns", MaxColumns), "")
+		}
+		c := p.column()
+		p.checkNewName(c.From, c.Name, out)
+		out.Columns = append(out.Columns, c)
+	}
+	if out.By == nil && p.take("by") {
+		p.groups(out)
+	}
+}
+
+// top reads the pipe that counts, sorts and cuts.
+func (p *parser) top(out *Pipes) {
+	n := 10
+	if next := p.peek(); next != "" && next[0] <= '9' {
+		n = p.count()
+	}
+	p.take("by")
+	p.groups(out)
+
+	name := Count
+	for slices.Contains(out.By, name) {
+		name += "()"
+	}
+	out.Columns = []Column{{Name: name, Func: Count}}
+	out.Steps = []Step{{Sort: []SortKey{{Column: len(out.By), Descending: true}}}, {Limit: n}}
+}
+
+func (p *parser) groups(out *Pipes) {
+	p.items(func() {
+		from := p.pos
+		name := p.fieldName("write the fields that make the groups, as in: by route, method")
+		p.checkNewName(p.since(from).From, name, out)
+		if out.By = append(out.By, name); len(out.By) > MaxGroups {
+			p.fail(from, fmt.Sprintf("a table groups by at most %d fields", MaxGroups), "")
+		}
+	})
+}
+
+func (p *parser) checkNewName(at int, name string, table *Pipes) {
+	if slices.Contains(table.Names(), name) {
+		p.fail(at, "two columns are named "+Phrase(name), "leave one out, or name it, as in: count() as n")
+	}
+}
+
+func (p *parser) column() Column {
+	word := p.peek()
+	from := p.pos
+	p.pos += len(word)
+	c := Column{Func: strings.ToLower(word), Quantile: 0.5}
+	if percentile.MatchString(c.Func) {
+		c.Quantile, _ = strconv.ParseFloat(c.Func[1:]+"e-2", 64)
+		c.Func = Percentile
+	}
+
+	switch c.Func {
+	case Share:
+		c.If = p.condition("write share(level>=error)")
+	case Count, FirstSeen, LastSeen:
+		if !p.take("(") || p.take(")") {
+			break
+		}
+		if c.Func == Count && !p.take("*") {
+			c.Field = p.fieldName("write count()")
+		}
+		p.expect(")", "write "+word+"(), or "+word+"() if (level>=error)")
+	case CountUniq, Sum, Min, Max, Avg, Percentile:
+		hint := "name one field, as in " + word + "(duration)"
+		p.expect("(", hint)
+		c.Field = p.fieldName(hint)
+		p.expect(")", hint)
+	default:
+		p.fail(from, unknown("function", word), functionHint(c.Func))
+	}
+	if c.Func != Share && p.take("if") {
+		c.If = p.condition("write count() if (level>=error)")
+	}
+
+	c.Span = p.since(from)
+	c.Name = p.Text[c.From:c.To]
+	if p.take("as") {
+		c.Name = p.name("write count() as n")
+	}
+	return c
+}
+
+// condition reads a search in parentheses.
+func (p *parser) condition(hint string) []*Node {
+	p.expect("(", hint)
+	if strings.HasPrefix(p.rest(), "{") || p.ended() {
+		p.fail(p.pos, "expected a term", hint)
+	}
+	p.prose = false
+	nodes := p.sequence()
+	p.expect(")", hint)
+	return nodes
+}

@@ -1,0 +1,191 @@
+package searchexpr
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// A subsearch, as in id:in(level:error | fields id), is no predicate on one entry. So package querier/search runs it
+// first, and writes its values in its place: id:[found "a" "b"]. Only that list stands in LogQL. Earlier releases
+// refuse the list as a malformed range.
+
+// The limits of all subsearches of a search together. The lists leave a query of LogQL room for the other terms.
+const (
+	MaxSubsearches = 4
+	MaxFoundValues = 10_000
+	MaxFoundBytes  = 100_000
+)
+
+// NeedsRange says why a subsearch or its list is refused.
+const NeedsRange = "in(SEARCH | fields FIELD) takes its values from one time range, " +
+	"so a live tail, a rule or a delete request cannot have it"
+
+// Subsearch is a search whose result gives a term its values.
+type Subsearch struct {
+	// Span is the part of the term that a list replaces: all but the name.
+	Span
+	// Negated is set for NOT IN.
+	Negated bool
+	// Selector is the selector of LogQL that the search begins with, if any.
+	Selector Span
+	Nodes    []*Node
+	Pipes    Pipes
+	// Field has the values. If the result is a table, it is one of Pipes.By.
+	Field string
+}
+
+var (
+	// LeadingSelector matches the selector of LogQL with which a search may begin.
+	LeadingSelector = regexp.MustCompile(`^\s*\{(?:` + quoted + "|`[^`]*`|[^}\"`])*\\}")
+
+	fieldsPipe = regexp.MustCompile(`^\|\s*(?i:fields)(?:[\s()]|$)`)
+	// likeSubsearch matches the beginning of a list that the pipe fields follows somewhere.
+	likeSubsearch = regexp.MustCompile(`(?s)(?::in|\sIN\s*)\(.*\|\s*(?i:fields)\s`)
+	// endsInFields matches no valid list of values.
+	endsInFields = regexp.MustCompile(`\|\s*(?i:fields)\s+(?:[\pL\pM\pN_.@/\[\]*-]+|` + quoted + `)\s*$`)
+)
+
+// MentionsSubsearch reports whether a text that is not valid otherwise was probably meant to have a subsearch.
+func MentionsSubsearch(text string) bool { return likeSubsearch.MatchString(text) }
+
+const subsearchHint = "write id:in(service:api level>=error | fields id), with spaces around the |"
+
+// enclosed returns the text between the parenthesis that a text begins with and the one that closes it.
+func enclosed(text string) string {
+	open := 0
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '"':
+			i += max(0, len(phrase.FindString(text[i:]))-1)
+		case '(':
+			open++
+		case ')':
+			if open--; open == 0 {
+				return text[1:i]
+			}
+		}
+	}
+	return text[1:]
+}
+
+// valuesOrSubsearch reads the parentheses after a name. Whatever is valid as a list of values is such a list.
+func (p *parser) valuesOrSubsearch(t *Term, list, negated bool) *Node {
+	within := ""
+	if list {
+		within = enclosed(p.Text[p.pos:])
+	}
+	if endsInFields.MatchString(within) {
+		return p.subsearch(t, negated)
+	}
+
+	before := *p
+	p.group, p.list = t, list
+	n := p.parenthesized()
+	p.group, p.list = nil, false
+	switch {
+	case p.err == nil || !list:
+	case strings.Contains(within, " | "):
+		*p = before
+		return p.subsearch(t, negated) // Its error says more.
+	default:
+		p.err.Hint = strings.TrimPrefix(p.err.Hint+"; for the values of another search, "+subsearchHint, "; ")
+	}
+	return n
+}
+
+func (p *parser) subsearch(t *Term, negated bool) *Node {
+	sub := &Subsearch{Negated: negated}
+	p.pos++
+	sub.Selector = Span{p.pos, p.pos + len(LeadingSelector.FindString(p.Text[p.pos:]))}
+	p.pos = sub.Selector.To
+	switch p.Subsearches = append(p.Subsearches, sub); {
+	case len(p.Subsearches) > MaxSubsearches:
+		p.fail(t.NameSpan.From, fmt.Sprintf("a search has at most %d searches in in(…)", MaxSubsearches), "")
+	case t.Typed == "_msg" || t.Typed == "_exists_" || t.Typed == "_missing_":
+		p.fail(t.NameSpan.From, "expected the name of a field", subsearchHint)
+	}
+	sub.Nodes = p.sequence()
+	sub.Pipes = p.pipes(true)
+	p.expect("|", subsearchHint)
+	p.expect("fields", subsearchHint)
+	switch by := sub.Pipes.By; {
+	case !sub.Pipes.IsTable():
+		sub.Field = p.fieldName(subsearchHint)
+	case by == nil:
+		p.fail(p.pos, "this table has no groups", "write customer:in(level>=error | top 3 customer | fields customer)")
+	default:
+		sub.Field = by[p.columnOf(by)]
+	}
+	p.expect(")", "fields ends the inner search, and names one field")
+	p.prose = false
+	sub.Span = Span{t.NameSpan.To, p.pos}
+	return &Node{Subsearch: sub}
+}
+
+// SubsearchesIn returns the subsearches of some nodes in their order, without those within other subsearches.
+func SubsearchesIn(nodes ...*Node) (out []*Subsearch) {
+	for _, n := range nodes {
+		if n.Subsearch != nil {
+			out = append(out, n.Subsearch)
+		}
+		out = append(out, SubsearchesIn(n.Children...)...)
+	}
+	return out
+}
+
+// FoundMark begins a list of the values of a subsearch.
+const FoundMark = "[found"
+
+// List returns the text that replaces the subsearch. It has no backquote, so that LogQL need not escape it again.
+func (s *Subsearch) List(values []string) string {
+	text := []byte(":" + FoundMark)
+	if s.Negated {
+		text = []byte("!=" + FoundMark)
+	}
+	for _, value := range values {
+		text = strconv.AppendQuote(append(text, ' '), value)
+	}
+	return strings.ReplaceAll(string(text), "`", `\x60`) + "]"
+}
+
+// CutQuoted reads the values at the beginning of a text, each of which is a space and a string of Go.
+func CutQuoted(text string) (values []string, rest string) {
+	for strings.HasPrefix(text, ` "`) {
+		quoted, err := strconv.QuotedPrefix(text[1:])
+		if err != nil {
+			break
+		}
+		value, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it.
+		values, text = append(values, value), text[1+len(quoted):]
+	}
+	return values, text
+}
+
+// found reads a result of Subsearch.List.
+func (p *parser) found(t Term) *Node {
+	from := p.pos
+	values, rest := CutQuoted(p.Text[from+len(FoundMark):])
+	p.pos = len(p.Text) - len(rest)
+	p.expect("]", "put text with brackets in double quotes")
+	p.FoundBytes += p.pos - from
+	if p.foundValues += len(values); p.foundValues > MaxFoundValues {
+		p.fail(from, fmt.Sprintf("the lists of a search have at most %d values", MaxFoundValues), "")
+	}
+	if len(values) == 0 {
+		return &Node{Or: true}
+	}
+
+	t.Found = true
+	t.Tests = make([]Test, len(values))
+	for i, value := range values {
+		t.Tests[i] = Test{Span: Span{from, p.pos}, Op: ":", Text: value}
+	}
+	return nodeOf(t, false)
+}
+
+var longList = regexp.MustCompile(`(\[found(?: ` + quoted + `){2})(?: ` + quoted + `){4,}\]`)
+
+// ShortenLists returns LogQL with only the first values of its long lists. The result is only for reading.
+func ShortenLists(logQL string) string { return longList.ReplaceAllString(logQL, "$1 …]") }
