@@ -57,6 +57,9 @@ func (q *Querier) partKey(ids []string, p engine.Request) string {
 // for a missing label. So it must neither run a part of such a query nor share its results. Other queries keep their
 // keys, and so their cached results and the help of that release. Functions need no mark: it cannot parse them.
 func meaningOf(expr syntax.Expr) string {
+	if syntax.HasStage(expr, syntax.NeedsTables) {
+		return meaning + " with tables"
+	}
 	if syntax.UnwrapsTimestamp(expr) {
 		return meaning + " with timestamps"
 	}

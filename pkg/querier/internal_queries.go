@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"logstore/pkg/limits"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -15,6 +16,8 @@ type internalQueries struct {
 	// text and pipeline are the user's log query from which they are derived, if that query has stages.
 	text     string
 	pipeline *syntax.LogQuery
+	// ofPipes is set for the queries of BeginPipes.
+	ofPipes bool
 }
 
 // WithInternalQueries returns a context for the queries that the store writes for itself to answer a request, such as
@@ -32,6 +35,22 @@ func WithInternalQueries(ctx context.Context, subject string) context.Context {
 		internal = internalQueries{text: subject, pipeline: query}
 	}
 	return context.WithValue(ctx, internalKey{}, internal)
+}
+
+// BeginPipes returns a context for the queries that the pipes of a search stand for, and the most lines that the result
+// may have, or 0. It fails if the limits would refuse to list the lines of the search.
+//
+// These are internal queries, because a ranking needs all groups. But the user has written them, so the limits on
+// text and selectors apply to each of them.
+func (q *Querier) BeginPipes(ctx context.Context, lines engine.Query) (_ context.Context, maxLines int, _ error) {
+	ids, err := q.tenantIDs(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	lim := q.strictest(ids)
+	ctx = context.WithValue(ctx, internalKey{}, internalQueries{ofPipes: true})
+	_, err = q.prepare(ctx, ids, lim, engine.LogRequest{Query: lines}, true)
+	return ctx, lim.MaxEntriesLimitPerQuery, err
 }
 
 // limitsOf returns the limits that bind a query of the tenants. leastLength is engine.Query.LeastLength.
@@ -67,7 +86,7 @@ func internalRange(lim *limits.Limits) time.Duration {
 func (q *Querier) checkWording(ctx context.Context, text string, expr syntax.Expr, ids []string) error {
 	internal, ok := ctx.Value(internalKey{}).(internalQueries)
 	switch {
-	case !ok:
+	case !ok || internal.ofPipes:
 		return q.checkPolicy(text, expr, ids)
 	case internal.pipeline != nil:
 		return q.checkBlocked(internal.text, internal.pipeline, ids)

@@ -27,6 +27,9 @@ func (q *Querier) PrepareLive(ctx context.Context, expr syntax.Expr, categorize 
 	if err != nil {
 		return LiveQuery{}, err
 	}
+	if err := syntax.RefuseFound(expr); err != nil {
+		return LiveQuery{}, err
+	}
 	lim := q.strictest(ids)
 	if expr, err = rewrite(expr, ids, lim); err != nil {
 		return LiveQuery{}, err

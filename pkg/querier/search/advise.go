@@ -32,8 +32,10 @@ var errSlowAdvice = errors.New("the lookups took too long")
 // adviser adds the notes of one search.
 type adviser struct {
 	lookups
-	out   *Translation
-	first firstLines
+	out *Translation
+	// search has the nodes that are being checked.
+	search *searchexpr.Search
+	first  firstLines
 	// checkedServices is set once the durations of each service are checked.
 	checkedServices bool
 }
@@ -42,18 +44,22 @@ type adviser struct {
 // names the term that is the cause. Whatever it finds, each term that was likely meant otherwise gets a note. A lookup
 // that fails leaves a note, too.
 func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Interval) {
-	if t.search == nil || len(t.Terms) == 0 {
+	if t.search == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeoutCause(querier.WithInternalQueries(ctx, ""), adviceTime, errSlowAdvice)
 	defer cancel()
 
-	a := &adviser{lookups: lookups{ctx: ctx, querier: q, interval: interval, selector: t.selector}, out: t}
-	a.first = a.firstLines(t.search)
-	if len(a.first.lines) == 0 {
-		a.explainNothing()
+	a := &adviser{lookups: lookups{ctx: ctx, querier: q, interval: interval}, out: t}
+	for _, sub := range t.search.Subsearches {
+		a.advisePart(t.inner(sub))
 	}
-	a.checkTerms()
+	a.advisePart(t.outer())
+	for _, field := range t.missing {
+		if near := nearest(field, a.names()); near != "" && near != field {
+			a.note("The name most like %s is %s.", searchexpr.Quote(field), searchexpr.Quote(near))
+		}
+	}
 
 	if a.err != nil && ctx.Err() != nil {
 		a.err = context.Cause(ctx)
@@ -63,6 +69,34 @@ func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Inte
 	}
 }
 
+// advisePart checks the terms of a part, and if they find lines, the conditions of its columns.
+func (a *adviser) advisePart(p part) {
+	a.selector = p.selector
+	if !a.adviseNodes(p.nodes) {
+		return
+	}
+	for i := range p.pipes.Columns {
+		if condition := p.pipes.Columns[i].If; condition != nil {
+			a.adviseNodes(slices.Concat(p.nodes, condition))
+		}
+	}
+}
+
+// adviseNodes checks the nodes without a subsearch. It reports false if they are known to find no line.
+func (a *adviser) adviseNodes(nodes []*searchexpr.Node) bool {
+	hasSubsearch := func(n *searchexpr.Node) bool { return searchexpr.SubsearchesIn(n) != nil }
+	a.search = &searchexpr.Search{Text: a.out.search.Text, Nodes: slices.DeleteFunc(slices.Clone(nodes), hasSubsearch)}
+	if len(a.search.Nodes) == 0 && a.selector == "" {
+		return true
+	}
+	a.first = a.firstLines(a.search)
+	if len(a.first.lines) == 0 {
+		a.explainNothing()
+	}
+	a.checkTerms()
+	return len(a.first.lines) > 0
+}
+
 // note adds a note, unless it may rest on a lookup that has failed.
 func (a *adviser) note(format string, args ...any) {
 	if a.err == nil {
@@ -70,21 +104,22 @@ func (a *adviser) note(format string, args ...any) {
 	}
 }
 
-func (a *adviser) text(at searchexpr.Span) string { return a.out.search.Text[at.From:at.To] }
+func (a *adviser) text(at searchexpr.Span) string { return a.out.text(at) }
 
 // explainNothing finds the first term that leaves no line.
 func (a *adviser) explainNothing() {
-	if len(a.out.search.Nodes) == 0 || !a.finds() {
+	if len(a.search.Nodes) == 0 || !a.finds() {
 		if a.selector == "" {
 			a.note(NoLines)
 		} else {
-			a.note("Nothing in this time range matches %s. It is read as a selector of stream labels.", a.out.Terms[0])
+			a.note("Nothing in this time range matches %s. It is read as a selector of stream labels.",
+				strings.TrimSpace(a.selector))
 		}
 		return
 	}
 
-	nodes := a.out.search.Nodes
-	terms := typed(a.out.search, nodes)
+	nodes := a.search.Nodes
+	terms := typed(a.search, nodes)
 	i := 0
 	for i+1 < len(nodes) && a.finds(terms[:i+1]...) {
 		i++

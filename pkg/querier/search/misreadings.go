@@ -24,13 +24,13 @@ const maxChecked = 16
 
 // checkTerms adds the notes on the terms that were likely meant otherwise.
 func (a *adviser) checkTerms() {
-	nodes := a.out.search.Nodes
+	nodes := a.search.Nodes
 	services := sync.OnceValue(func() []string { return a.labelValues(searchexpr.ServiceName) })
 	left := maxChecked
 	for i, n := range nodes {
 		a.checkServiceWord(n, services)
 
-		others := slices.Clip(slices.Delete(typed(a.out.search, nodes), i, i+1))
+		others := slices.Clip(slices.Delete(typed(a.search, nodes), i, i+1))
 		leaves := distinctLeaves(n)
 		for _, leaf := range leaves {
 			t := leaf.Term

@@ -33,32 +33,25 @@ func BelowError(query *syntax.LogQuery) *syntax.LogQuery {
 // Requests returns the query for those lines of a log query in which a request is recognised.
 func Requests(query *syntax.LogQuery) *syntax.LogQuery {
 	const label = "__status__"
-	present := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, label, "")}
-	return withStages(query,
-		&syntax.Extract{Label: label, Name: logline.Status.String(), Request: true},
-		&syntax.LabelFilterStage{Filter: present})
+	return withStages(query, &syntax.Extract{Label: label, Name: logline.Status.String(), Request: true}, present(label))
 }
 
 // Field returns a log query in whose lines a label has the value of a name of a search, and that label. The query keeps
 // the lines that lack the name.
 func Field(query *syntax.LogQuery, name string) (extended *syntax.LogQuery, label string) {
-	plain := strings.TrimPrefix(name, "@")
-	meant := searchexpr.NameOf(plain)
+	label = labelOf(name)
+	return withField(query, label, name, ""), label
+}
+
+func labelOf(name string) string {
+	meant := searchexpr.NameOf(strings.TrimPrefix(name, "@"))
 	switch meant.Kind {
 	case searchexpr.Service:
-		label = searchexpr.ServiceName
+		return searchexpr.ServiceName
 	case searchexpr.Level:
-		label = logline.DetectedLevel
-	default:
-		label = meant.Label
+		return logline.DetectedLevel
 	}
-
-	for _, spelling := range slices.Compact([]string{name, plain}) {
-		if spelling != "" {
-			query = withStages(query, &syntax.Extract{Label: label, Name: spelling})
-		}
-	}
-	return query, label
+	return meant.Label
 }
 
 // Focus returns the matchers of the streams that a query is mainly about, given some names of stream labels. It is for

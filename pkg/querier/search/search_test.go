@@ -159,7 +159,7 @@ func TestErrors(t *testing.T) {
 		"^OR a":                     "expected a term",
 		"a AND ^AND b":              "expected a term",
 		"a NOT^":                    "expected a term",
-		"a ^| json":                 "unexpected operator",
+		"a | ^json":                 "unknown pipe",
 		"a ^_time:5m":               "no filter for times",
 		`{env=^} a`:                 "expected",
 		`rate({env="prod"}[1m]^`:    "expected",

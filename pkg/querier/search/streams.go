@@ -69,5 +69,5 @@ func streamLabel(t *searchexpr.Term, isLabel func(string) bool) string {
 
 // Selector returns the LogQL of some matchers, which need not select anything by themselves.
 func Selector(matchers []*labels.Matcher) string {
-	return queryOf(matchers, &searchexpr.Search{}).String()
+	return queryOf(matchers, nil).String()
 }

@@ -1,0 +1,157 @@
+package search
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// This file writes the LogQL of columns. It builds trees, whose printer quotes all text. The only words that come from
+// a search are the labels of groups, which are plain identifiers.
+
+// Column describes a column of a table.
+type Column struct {
+	Name string `json:"name"`
+	// Unit is empty for text, for counts, and for numbers whose unit is not known.
+	Unit string `json:"unit"`
+	// LogQL yields the cells if it is evaluated at the last nanosecond of the time range. A column without LogQL is the
+	// Label by which the other columns are grouped, or the upper bound of a bucket.
+	LogQL string `json:"logql,omitempty"`
+	Label string `json:"label,omitempty"`
+}
+
+// The labels that hold what a query reads of a field.
+const (
+	valueLabel = "__value__"
+	unitLabel  = "__unit__"
+)
+
+var identifier = regexp.MustCompile(`^[a-zA-Z_]\w*$`)
+
+// groupLabels returns a label of its own for each field.
+func groupLabels(fields []string) (names []string) {
+	for i, field := range fields {
+		label := labelOf(field)
+		// Labels such as __error__ have a meaning of their own.
+		if !identifier.MatchString(label) || label[0] == '_' || slices.Contains(names, label) {
+			label = fmt.Sprintf("_group_%d_", i+1)
+		}
+		names = append(names, label)
+	}
+	return names
+}
+
+// withField adds the stages that give a label the value of a field. The @ of a name may be a mark or a part of the key.
+func withField(query *syntax.LogQuery, label, field, convert string, args ...float64) *syntax.LogQuery {
+	for _, name := range slices.Compact([]string{field, strings.TrimPrefix(field, "@")}) {
+		if name != "" {
+			query = withStages(query, &syntax.Extract{Label: label, Name: name, Convert: convert, Args: args})
+		}
+	}
+	return query
+}
+
+// linesIn returns the lines that count in a column, with the labels of their groups.
+func (t *Translation) linesIn(p *part, c *searchexpr.Column) (*syntax.LogQuery, error) {
+	var more []string
+	if c.Func == searchexpr.Count && c.Field != "" {
+		more = append(more, searchexpr.Phrase(c.Field)+":*")
+	}
+	lines, err := t.linesOf(p.selector, slices.Concat(p.nodes, c.If), more...)
+	if err != nil {
+		return nil, err
+	}
+	for i, label := range groupLabels(p.pipes.By) {
+		lines = withField(lines, label, p.pipes.By[i], "")
+	}
+	return lines, nil
+}
+
+func summing(expr syntax.SampleExpr, by []string) syntax.SampleExpr {
+	sum := &syntax.VectorAggregation{Op: syntax.OpSum, Expr: expr}
+	if len(by) > 0 {
+		sum.Grouping = &syntax.Grouping{Labels: by}
+	}
+	return sum
+}
+
+func counting(lines *syntax.LogQuery, window time.Duration, by ...string) syntax.SampleExpr {
+	return summing(&syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: lines, Range: window}, by)
+}
+
+var rangeOps = map[string]string{
+	searchexpr.CountUniq:  syntax.OpApproxCountDistinct,
+	searchexpr.Sum:        syntax.OpSumOverTime,
+	searchexpr.Min:        syntax.OpMinOverTime,
+	searchexpr.Max:        syntax.OpMaxOverTime,
+	searchexpr.Avg:        syntax.OpAvgOverTime,
+	searchexpr.Percentile: syntax.OpQuantileOverTime,
+	searchexpr.FirstSeen:  syntax.OpMinOverTime,
+	searchexpr.LastSeen:   syntax.OpMaxOverTime,
+}
+
+// aggregating returns the query of a column over its lines. Of a share it returns the numerator.
+func aggregating(c *searchexpr.Column, lines *syntax.LogQuery, window time.Duration, by ...string) syntax.SampleExpr {
+	agg := &syntax.RangeAggregation{Op: rangeOps[c.Func], Range: window, Unwrap: &syntax.Unwrap{Label: valueLabel}}
+	switch {
+	case agg.Op == "":
+		return counting(lines, window, by...)
+	case c.Field == "":
+		agg.Query, agg.Unwrap.Label = lines, syntax.TimestampLabel
+	case c.ReadsNumbers():
+		agg.Query = withField(lines, valueLabel, c.Field, syntax.ToNumber)
+	default:
+		agg.Query, agg.Unwrap.Conversion = withField(lines, valueLabel, c.Field, ""), syntax.ConversionHash
+	}
+
+	if agg.Properties().Param {
+		agg.Param = &c.Quantile
+	}
+	if !agg.Properties().Grouping {
+		return summing(agg, by)
+	}
+	agg.Grouping = &syntax.Grouping{Labels: by}
+	return agg
+}
+
+// figure is a column of stats with its queries.
+type figure struct {
+	*searchexpr.Column
+	lines *syntax.LogQuery
+	query syntax.SampleExpr
+}
+
+// figuresOf returns the columns of a part with stats, and the figures behind those that are no groups. One more figure
+// follows them, which counts all lines.
+func (t *Translation) figuresOf(p *part, window time.Duration) (columns []Column, figures []figure, _ error) {
+	by := groupLabels(p.pipes.By)
+	for _, c := range append(slices.Clip(p.pipes.Columns), searchexpr.Column{Func: searchexpr.Count}) {
+		lines, err := t.linesIn(p, &c)
+		if err != nil {
+			return nil, nil, err
+		}
+		figures = append(figures, figure{&c, lines, aggregating(&c, lines, window, by...)})
+	}
+
+	for i, field := range p.pipes.By {
+		columns = append(columns, Column{Name: field, Label: by[i]})
+	}
+	all := figures[len(figures)-1].query
+	for _, f := range figures[:len(figures)-1] {
+		column := Column{Name: f.Name, LogQL: f.query.String()}
+		switch f.Func {
+		case searchexpr.Share:
+			// A group without a match has no series in the numerator, and its share is 0.
+			column.Unit, column.LogQL = UnitRatio, fmt.Sprintf("(%s or 0 * %s) / %[2]s", f.query, all)
+		case searchexpr.FirstSeen, searchexpr.LastSeen:
+			column.Unit = UnitTimestamp
+		}
+		columns = append(columns, column)
+	}
+	return columns, figures, nil
+}

@@ -1,0 +1,145 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"logstore/internal/english"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+)
+
+// MaxRows is the most rows of a table that are returned. Ranking covers all groups even so.
+const MaxRows = 100_000
+
+// Runner runs the queries that pipes and subsearches stand for. *querier.Querier implements it.
+type Runner interface {
+	Query(ctx context.Context, req engine.Request) (engine.Result, error)
+	BeginPipes(ctx context.Context, lines engine.Query) (_ context.Context, maxLines int, _ error)
+}
+
+// Request says which part of the result of a search is wanted.
+type Request struct {
+	// Interval includes its start, but not its end.
+	Interval model.Interval
+	// Limit is the most rows or lines, or 0 for as many as the store allows.
+	Limit int
+	// Direction orders the lines that no pipe tells apart.
+	Direction model.Direction
+}
+
+// Result has either Columns and Rows, or Lines.
+type Result struct {
+	Columns []Column `json:"columns,omitzero"`
+	Rows    []Row    `json:"rows,omitzero"`
+	// Groups is the number of groups that the table had before its pipes removed any.
+	Groups int `json:"groups,omitzero"`
+	// Lines has a stream for each line, in the order of the result. Its labels are categorized.
+	Lines engine.Streams `json:"-"`
+	// Cut is set if the search has more rows or lines than the request or the store allows.
+	Cut bool `json:"cut"`
+}
+
+// Run returns the result of a search with its pipes, and adds notes about it. The warnings go to querier.Warn.
+func (t *Translation) Run(ctx context.Context, q Runner, req Request) (Result, error) {
+	if t.search == nil {
+		return Result{}, syntax.NewError(t.LogQL, 0, "expected a search, and this is LogQL",
+			"write the terms without stages, as in service:api | stats count()")
+	}
+	if err := t.Resolve(ctx, q, req.Interval); err != nil {
+		return Result{}, err
+	}
+	r, err := t.begin(ctx, q, req, t.outer())
+	if err != nil {
+		return Result{}, err
+	}
+	if !r.pipes.IsTable() {
+		return r.listLines()
+	}
+
+	out, err := r.table()
+	if most := min(cmp.Or(req.Limit, MaxRows), MaxRows); len(out.Rows) > most {
+		if most != req.Limit {
+			querier.Warn(ctx, fmt.Sprintf("the table is cut after %s of %s: add | where, or | sort and | limit",
+				english.Grouped(most), english.Plural(len(out.Rows), "row")))
+		}
+		out.Rows, out.Cut = out.Rows[:most], true
+	}
+	return out, err
+}
+
+// part is the outer search, or one of the searches within it.
+type part struct {
+	selector string
+	nodes    []*searchexpr.Node
+	pipes    searchexpr.Pipes
+}
+
+func (t *Translation) outer() part { return part{t.selector, t.search.Nodes, t.search.Pipes} }
+
+func (t *Translation) inner(s *searchexpr.Subsearch) part {
+	return part{t.text(s.Selector), s.Nodes, s.Pipes}
+}
+
+// run computes the result of one part. Its queries run one after the other, since each uses all processors.
+type run struct {
+	part
+	Request
+	ctx    context.Context
+	runner Runner
+	out    *Translation
+	// lines selects the lines of the part, and maxLines is the most of them that may be returned.
+	lines    *syntax.LogQuery
+	maxLines int
+}
+
+func (t *Translation) begin(ctx context.Context, q Runner, req Request, p part) (*run, error) {
+	lines, err := t.linesOf(p.selector, p.nodes)
+	if err != nil {
+		return nil, err
+	}
+	r := &run{part: p, Request: req, runner: q, out: t, lines: lines}
+	return r, r.admit(ctx)
+}
+
+func (r *run) admit(ctx context.Context) (err error) {
+	if r.Interval.Start == r.Interval.End {
+		r.Interval.End++ // Equal bounds select that one timestamp, as in a log query.
+	}
+	r.ctx, r.maxLines, err = r.runner.BeginPipes(ctx, r.over(r.lines))
+	r.maxLines = min(cmp.Or(r.maxLines, MaxRows), MaxRows)
+	return err
+}
+
+func (r *run) over(expr syntax.Expr) engine.Query {
+	return engine.Query{Text: expr.String(), Expr: expr, Start: r.Interval.Start, End: r.Interval.End}
+}
+
+func (r *run) window() time.Duration { return time.Duration(r.Interval.End - r.Interval.Start) }
+
+// evaluate returns the value of a metric query whose window is the time range, and whether a sketch has estimated it.
+func (r *run) evaluate(expr syntax.SampleExpr) (_ engine.Vector, estimated bool, err error) {
+	query := r.over(expr)
+	// The text runs, and not the tree, because the user and other members get the text.
+	if query.Expr, err = syntax.Parse(query.Text); err != nil {
+		return nil, false, err
+	}
+	// A window includes its end, but not its start. A log query has it the other way round.
+	query.Start, query.End = query.End-1, query.End-1
+	res, err := r.runner.Query(r.ctx, engine.MetricRequest{Query: query, Instant: true})
+	querier.Warn(r.ctx, res.Warnings...)
+	vector, _ := res.Value.(engine.Vector)
+	return vector, slices.ContainsFunc(res.Stats.Parts, func(p engine.PartStats) bool { return p.Estimated > 0 }), err
+}
+
+// count returns the number of lines for each combination of the values of some labels.
+func (r *run) count(lines *syntax.LogQuery, by ...string) (engine.Vector, error) {
+	vector, _, err := r.evaluate(counting(lines, r.window(), by...))
+	return vector, err
+}

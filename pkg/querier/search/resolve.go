@@ -1,0 +1,113 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"logstore/internal/bytesize"
+	"logstore/internal/english"
+	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+)
+
+// Resolve runs the subsearches in a time range, and completes the LogQL with their values. It fails unless it has all
+// values: with a part of them, a negated term would even find too many lines.
+func (t *Translation) Resolve(ctx context.Context, q Runner, interval model.Interval) error {
+	if !t.HasSubsearch() {
+		return nil
+	}
+	t.lists = map[*searchexpr.Subsearch]string{}
+	count, size := 0, 0
+	for _, sub := range slices.Backward(t.search.Subsearches) {
+		ctx, warnings := querier.WithWarnings(ctx)
+		r, err := t.begin(ctx, q, Request{Interval: interval, Direction: model.Backward}, t.inner(sub))
+		if err != nil {
+			return err
+		}
+		values, err := r.valuesOf(sub.Field)
+		if err != nil {
+			return err
+		}
+		slices.Sort(values)
+		values = slices.DeleteFunc(slices.Compact(values), func(value string) bool { return value == "" })
+
+		found := english.Plural(len(values), "value") + " of " + searchexpr.Quote(sub.Field)
+		if list := warnings.List(); len(list) > 0 {
+			return fmt.Errorf("%w: the search in in(…) has found %s, but these may not be all; try again later, or "+
+				"narrow it: %s", completeness.ErrIncomplete, found, strings.Join(list, "; "))
+		}
+		t.lists[sub] = sub.List(values)
+		count, size = count+len(values), size+len(t.lists[sub])
+		if count > searchexpr.MaxFoundValues || size > searchexpr.MaxFoundBytes {
+			return tooManyValues(found + " with " + bytesize.Short(float64(len(t.lists[sub]))))
+		}
+		t.note("The search in in(…) finds " + found + ".")
+	}
+	return t.setLogQL()
+}
+
+func tooManyValues(found string) error {
+	return querier.LimitError("the search in in(…) finds %s, but all such lists together hold at most %s values and "+
+		"%s: shorten the time range, or add terms to the inner search",
+		found, english.Grouped(searchexpr.MaxFoundValues), bytesize.Short(searchexpr.MaxFoundBytes))
+}
+
+// valuesOf returns the values that a field has in the result, in any order and perhaps repeatedly.
+func (r *run) valuesOf(field string) (values []string, _ error) {
+	if r.pipes.IsTable() {
+		table, err := r.table()
+		for _, row := range table.Rows {
+			values = append(values, row.Group[slices.Index(r.pipes.By, field)])
+		}
+		return values, err
+	}
+
+	const label = "__values__"
+	add := func(quoted string) {
+		ofLine, _ := searchexpr.CutQuoted(quoted)
+		values = append(values, ofLine...)
+	}
+	lines := withField(r.lines, label, field, syntax.ToValues)
+	if r.pipes.Limit > 0 {
+		r.lines = lines
+		listed, err := r.listLines()
+		for _, line := range listed.Lines {
+			add(labelIn(line, label))
+		}
+		return values, err
+	}
+
+	counts, err := r.count(lines, label)
+	if errors.Is(err, engine.ErrMaxMemory) {
+		distinct := &searchexpr.Column{Func: searchexpr.CountUniq, Field: field}
+		n, _, _ := r.evaluate(aggregating(distinct, r.lines, r.window())) // If this fails, the first error says why.
+		if len(n) > 0 && n[0].Points[0].V > searchexpr.MaxFoundValues {
+			return nil, tooManyValues("about " + english.Plural(int(n[0].Points[0].V), "value"))
+		}
+	}
+	for i := range counts {
+		add(counts[i].Labels.Get(label))
+	}
+	if len(counts) > 0 && values == nil {
+		r.out.noteMissing(field)
+	}
+	return values, err
+}
+
+// resolved returns the text of a node, with lists in place of its subsearches.
+func (t *Translation) resolved(n *searchexpr.Node) string {
+	var text strings.Builder
+	from := n.From
+	for _, sub := range searchexpr.SubsearchesIn(n) {
+		text.WriteString(t.search.Text[from:sub.From] + t.lists[sub])
+		from = sub.To
+	}
+	return text.String() + t.search.Text[from:n.To]
+}

@@ -1,0 +1,183 @@
+package search
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// Row has the cells of a group: first its values, then its figures. A missing figure is NaN. In JSON a row is one
+// array, and a missing figure is null.
+type Row struct {
+	Group   []string
+	Figures []float64
+}
+
+// Cells returns the strings and numbers of the row, and nil for a figure that is missing or has overflowed.
+func (r Row) Cells() []any {
+	cells := make([]any, len(r.Group)+len(r.Figures))
+	for i, value := range r.Group {
+		cells[i] = value
+	}
+	for i, v := range r.Figures {
+		if !math.IsNaN(v) && !math.IsInf(v, 0) {
+			cells[len(r.Group)+i] = v
+		}
+	}
+	return cells
+}
+
+// MarshalJSON implements json.Marshaler.
+func (r Row) MarshalJSON() ([]byte, error) { return json.Marshal(r.Cells()) }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (r *Row) UnmarshalJSON(text []byte) error {
+	var cells []any
+	err := json.Unmarshal(text, &cells)
+	for _, cell := range cells {
+		switch cell := cell.(type) {
+		case string:
+			r.Group = append(r.Group, cell)
+		case float64:
+			r.Figures = append(r.Figures, cell)
+		default:
+			r.Figures = append(r.Figures, math.NaN())
+		}
+	}
+	return err
+}
+
+// applySteps runs where, sort and limit.
+func (r *run) applySteps(table *Result) error {
+	for i, field := range r.pipes.By {
+		if len(table.Rows) > 0 && !slices.ContainsFunc(table.Rows, func(row Row) bool { return row.Group[i] != "" }) {
+			r.out.noteMissing(field)
+		}
+	}
+	for _, step := range r.pipes.Steps {
+		var tests []func(Row) bool
+		for _, c := range step.Where {
+			test, err := r.testOf(&c, table.Columns[c.Column].Unit)
+			if err != nil {
+				return err
+			}
+			tests = append(tests, test)
+		}
+
+		switch {
+		case step.Limit > 0:
+			table.Rows = table.Rows[:min(len(table.Rows), step.Limit)]
+		case step.Sort != nil:
+			table.Rows = sorted(table.Rows, step.Sort)
+		default:
+			table.Rows = slices.DeleteFunc(table.Rows, func(row Row) bool {
+				decides := func(test func(Row) bool) bool { return test(row) == step.Any }
+				return slices.ContainsFunc(tests, decides) != step.Any
+			})
+		}
+	}
+	return nil
+}
+
+// testOf compiles a comparison of a column with a unit. A bare number is compared with the cell as it is.
+func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, error) {
+	i := c.Column - len(r.pipes.By)
+	if c.Bound == nil {
+		return func(row Row) bool { return (row.Group[c.Column] == c.Text) != c.Not }, nil
+	}
+	if i < 0 {
+		scale := scaleOf(r.pipes.By[c.Column])
+		return func(row Row) bool {
+			value, ok := searchexpr.ParseQuantity(row.Group[c.Column])
+			return (ok && c.Bound.Holds(value, scale)) != c.Not
+		}, nil
+	}
+
+	field := ""
+	if r.pipes.Histogram != "" && i < 2 {
+		field = r.pipes.Histogram
+	} else if r.pipes.Columns != nil && r.pipes.Columns[i].ReadsNumbers() {
+		field = r.pipes.Columns[i].Field
+	}
+	scale := searchexpr.Scale{Time: timeUnits[unit]}
+	if unit == "" {
+		scale = scaleOf(field)
+	}
+	isTime, isSize := c.Bound.Unit == searchexpr.Duration, c.Bound.Unit == searchexpr.Size
+	switch {
+	case c.Bound.Unit == searchexpr.Plain:
+	case field == "", isTime && unit == UnitBytes, isSize && scale.Time != 0:
+		return nil, syntax.NewError(r.out.search.Text, c.From, "this column does not have the unit of "+c.Text,
+			"write a bare number")
+	case isTime && scale.Time == 0:
+		r.out.note(fmt.Sprintf("The unit of %s is not known, so %s takes it as milliseconds.",
+			searchexpr.Quote(field), r.out.text(c.Span)))
+	}
+	return func(row Row) bool {
+		v := row.Figures[i]
+		return (!math.IsNaN(v) && c.Bound.Holds(searchexpr.Quantity{Value: v}, scale)) != c.Not
+	}, nil
+}
+
+// sorted returns the rows in the order of some keys, and else in their present order. The result is not nil.
+func sorted(rows []Row, keys []searchexpr.SortKey) []Row {
+	numbers := make([][]float64, len(keys))
+	for k, key := range keys {
+		numbers[k] = sortNumbers(rows, key)
+	}
+	order := make([]int, len(rows))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int {
+		for k, key := range keys {
+			c := cmp.Compare(numbers[k][a], numbers[k][b])
+			if c == 0 && key.Column < len(rows[a].Group) {
+				c = strings.Compare(rows[a].Group[key.Column], rows[b].Group[key.Column])
+			}
+			if key.Descending {
+				c = -c
+			}
+			if c != 0 {
+				return c
+			}
+		}
+		return a - b
+	})
+
+	out := make([]Row, len(rows))
+	for i, from := range order {
+		out[i] = rows[from]
+	}
+	return out
+}
+
+// sortNumbers returns the number by which each row is sorted. Missing figures come last in both directions. The values
+// of groups count as numbers only if all of them are numbers, since some IDs look like one.
+func sortNumbers(rows []Row, key searchexpr.SortKey) []float64 {
+	numbers := make([]float64, len(rows))
+	for i, row := range rows {
+		switch k := key.Column - len(row.Group); {
+		case k >= 0 && math.IsNaN(row.Figures[k]) && !key.Descending:
+			numbers[i] = math.Inf(1)
+		case k >= 0:
+			numbers[i] = row.Figures[k]
+		case row.Group[key.Column] == "":
+			numbers[i] = math.Inf(-1)
+		default:
+			q, ok := searchexpr.ParseQuantity(row.Group[key.Column])
+			if !ok {
+				clear(numbers)
+				return numbers
+			}
+			numbers[i] = q.Base()
+		}
+	}
+	return numbers
+}

@@ -1,0 +1,180 @@
+package search
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"logstore/internal/decbuf"
+	"logstore/internal/membudget"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
+)
+
+// table returns all rows that the pipes leave.
+func (r *run) table() (out Result, err error) {
+	if r.pipes.Histogram != "" {
+		out, err = r.histogram()
+	} else {
+		out, err = r.stats()
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	out.Groups = len(out.Rows)
+	return out, r.applySteps(&out)
+}
+
+// groups joins the results of several queries by the labels of their groups.
+type groups struct {
+	labels []string
+	// blank has the figures of a group that no query has a series for.
+	blank []float64
+	rows  []Row
+	byKey map[string]int
+	key   []byte
+	// grown is about the memory of the rows that no account has counted yet.
+	grown int64
+}
+
+// reserve makes room for the groups of the first result.
+func (g *groups) reserve(n int) {
+	if len(g.rows) == 0 {
+		g.rows, g.byKey = make([]Row, 0, n), make(map[string]int, n)
+	}
+}
+
+// figuresOf returns the figures in the row of a series, and adds that row if it is new.
+func (g *groups) figuresOf(s *engine.Series) []float64 {
+	g.key = g.key[:0]
+	for _, name := range g.labels {
+		g.key = decbuf.AppendString(g.key, s.Labels.Get(name))
+	}
+	i, ok := g.byKey[string(g.key)]
+	if !ok {
+		row := Row{Group: make([]string, len(g.labels)), Figures: slices.Clone(g.blank)}
+		for k, name := range g.labels {
+			row.Group[k] = s.Labels.Get(name)
+		}
+		i = len(g.rows)
+		g.byKey[string(g.key)], g.rows = i, append(g.rows, row)
+		const overhead = 128
+		g.grown += int64(overhead + 2*len(g.key) + 8*len(g.blank))
+	}
+	return g.rows[i].Figures
+}
+
+// stats runs the query of each column, and returns a row for each group, in the order of the groups.
+//
+// The count of all lines comes last. It has the groups for which no column has a value, and if late lines arrive
+// meanwhile, no other column has more lines than it has.
+func (r *run) stats() (Result, error) {
+	columns, figures, err := r.out.figuresOf(&r.part, r.window())
+	if err != nil {
+		return Result{}, err
+	}
+	g := &groups{labels: groupLabels(r.pipes.By), blank: make([]float64, len(figures))}
+	total := len(figures) - 1
+	isTotal := func(f figure) bool { return f.Func == searchexpr.Count && f.If == nil && f.Field == "" }
+	needsTotal := g.labels != nil
+	for i, f := range figures[:total] {
+		needsTotal = needsTotal || isTotal(f) || f.Func == searchexpr.Share
+		if rangeOps[f.Func] != "" && f.Func != searchexpr.CountUniq {
+			g.blank[i] = math.NaN()
+		}
+	}
+	if g.labels == nil {
+		g.reserve(1)
+		g.figuresOf(&engine.Series{})
+	}
+
+	for i, f := range figures {
+		if isTotal(f) {
+			continue
+		}
+		if err := r.fill(g, i, f); err != nil {
+			return Result{}, err
+		}
+	}
+	counted, err := r.findUnits(g, figures, columns[len(g.labels):])
+	if err != nil {
+		return Result{}, err
+	}
+	if needsTotal && !counted {
+		if err := r.fill(g, total, figures[total]); err != nil {
+			return Result{}, err
+		}
+	}
+
+	for k := range g.rows {
+		cells := g.rows[k].Figures
+		for i, f := range figures {
+			if isTotal(f) {
+				cells[i] = cells[total]
+			} else if f.Func == searchexpr.Share {
+				cells[i] /= cells[total]
+			}
+		}
+		g.rows[k].Figures = cells[:total]
+	}
+	order := make([]searchexpr.SortKey, len(g.labels))
+	for i := range order {
+		order[i].Column = i
+	}
+	return Result{Columns: columns, Rows: sorted(g.rows, order)}, nil
+}
+
+// fill runs the query of figure i, and puts its values into the rows.
+func (r *run) fill(g *groups, i int, f figure) error {
+	vector, estimated, err := r.evaluate(f.query)
+	if err != nil {
+		return err
+	}
+	if estimated {
+		querier.Warn(r.ctx, fmt.Sprintf("the column %s is approximate, to about 1 %%, because its values do not fit "+
+			"into memory: shorten the time range for an exact one", searchexpr.Phrase(f.Name)))
+	}
+	g.reserve(len(vector))
+	for k := range vector {
+		g.figuresOf(&vector[k])[i] = vector[k].Points[0].V
+	}
+	return r.hold(g)
+}
+
+func (r *run) hold(g *groups) error {
+	grown := g.grown
+	g.grown = 0
+	if err := membudget.TakeInTurn(r.ctx, grown); err != nil {
+		return fmt.Errorf("cannot hold %d groups, so group by other fields or shorten the time range: %w",
+			len(g.rows), err)
+	}
+	return nil
+}
+
+// findUnits sets the units of the columns of numbers, by one count for each field. The first such count over all lines
+// also gives the last figure. It reports whether there was one.
+func (r *run) findUnits(g *groups, figures []figure, columns []Column) (counted bool, _ error) {
+	known := map[string]string{}
+	for i, f := range figures {
+		if !f.ReadsNumbers() {
+			continue
+		}
+		lines := withField(f.lines, unitLabel, f.Field, syntax.ToUnit)
+		key := lines.String()
+		if _, ok := known[key]; !ok {
+			vector, err := r.count(lines, append(slices.Clip(g.labels), unitLabel)...)
+			if err != nil {
+				return false, err
+			}
+			known[key] = r.unitOf(f.Field, vector)
+			for k := 0; k < len(vector) && f.If == nil && !counted; k++ {
+				g.figuresOf(&vector[k])[len(figures)-1] += vector[k].Points[0].V
+			}
+			counted = counted || f.If == nil
+		}
+		columns[i].Unit = known[key]
+	}
+	return counted, r.hold(g)
+}
