@@ -26,7 +26,7 @@ from stores import print_header, program
 SPAN = 12 * HOUR
 WARM_UP_RUNS = 3
 REPEATED_RUNS = 7
-TABLE = "/logstore/api/v1/table"
+TABLE = "/logstore/api/v1/search/table"
 API = '{service_name="nginx-api"}'
 EDGE = '{service_name="nginx-edge"}'
 BANK = '{service_name="postgres-bank"}'

@@ -25,7 +25,7 @@ var readRoutes = []string{
 	"/loki/api/v1/index/stats", "/loki/api/v1/index/volume", "/loki/api/v1/index/volume_range", "/loki/api/v1/patterns",
 	"/api/prom/query", "/api/prom/label", "/api/prom/series",
 	"/logstore/api/v1/search", "/logstore/api/v1/nearest", "/logstore/api/v1/services", "/logstore/api/v1/changed",
-	"/logstore/api/v1/usage", "/logstore/api/v1/export",
+	"/logstore/api/v1/usage", "/logstore/api/v1/export", "/logstore/api/v1/search/table",
 }
 
 // readWith sends a read of the hour around a time, with some headers.

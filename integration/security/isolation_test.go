@@ -217,11 +217,12 @@ func tenantCases() map[string]attempt {
 		"/loki/api/v1/index/volume":       reads("query", `{env="x"}`, "targetLabels", "app"),
 		"/loki/api/v1/index/volume_range": reads("query", `{env="x"}`, "targetLabels", "app"),
 		"/loki/api/v1/index/shards":       quiet("query", `{env="x"}`, "targetBytesPerShard", "1MB"), "/loki/api/v1/patterns": quiet(selector...),
-		"/logstore/api/v1/services": reads(),
-		"/logstore/api/v1/export":   reads(selector...),
-		"/logstore/api/v1/nearest":  quiet(selector...),
-		"/logstore/api/v1/search":   reads("q", "app:secretof field_secretof:1"),
-		"/api/prom/query":           reads(selector...), "/api/prom/label": reads(), "/api/prom/label/{name}/values": reads(), "/api/prom/series": reads("match[]", `{env="x"}`),
+		"/logstore/api/v1/services":     reads(),
+		"/logstore/api/v1/export":       reads(selector...),
+		"/logstore/api/v1/nearest":      quiet(selector...),
+		"/logstore/api/v1/search/table": reads("q", "app:in(env:x | fields app) | top app"),
+		"/logstore/api/v1/search":       reads("q", "app:secretof field_secretof:1"),
+		"/api/prom/query":               reads(selector...), "/api/prom/label": reads(), "/api/prom/label/{name}/values": reads(), "/api/prom/series": reads("match[]", `{env="x"}`),
 	} {
 		m["GET "+path], m["POST "+path] = a, a
 	}

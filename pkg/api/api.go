@@ -92,6 +92,7 @@ type Querier interface {
 	Query(ctx context.Context, req engine.Request) (engine.Result, error)
 	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
 	Export(ctx context.Context, req engine.LogRequest, send func(context.Context, *querier.ExportPage) error) (engine.Result, error)
+	BeginPipes(ctx context.Context, lines engine.Query) (context.Context, int, error)
 	OldestVisible(ctx context.Context) (int64, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
 	TakeMatchers(ctx context.Context, bytes int64) (done func(), err error)
@@ -290,6 +291,7 @@ func (a *API) readRoutes() {
 	read("/api/prom/label/{name}/values", names(a.labelValues, writeLegacyNames))
 	read("/api/prom/series", a.series)
 	read("/logstore/api/v1/search", a.search)
+	read("/logstore/api/v1/search/table", a.searchTable)
 	read(pathNearest, a.nearest)
 	read("/logstore/api/v1/services", a.serviceOverview)
 	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)

@@ -8,7 +8,7 @@ import (
 	"logstore/pkg/querier/search"
 )
 
-// search translates the search q into LogQL. The time range only matters to the notes.
+// search translates the search q into LogQL. The time range only matters to the notes and to subsearches.
 func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	in := a.params(r)
 	var interval model.Interval
@@ -19,9 +19,15 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	if in.err != nil {
 		return in.err
 	}
-	out, err := search.Translate(r.Form.Get("q"))
+	out, err := search.ParseLines(r.Form.Get("q"))
 	if err != nil {
 		return err
+	}
+	if out.HasSubsearch() {
+		resolve := func(ctx context.Context) error { return out.Resolve(ctx, a.deps.Querier, interval) }
+		if err := a.deps.Querier.WithTimeout(r.Context(), resolve); err != nil {
+			return err
+		}
 	}
 	if r.Form.Get("lookups") == "false" {
 		return writeJSON(w, http.StatusOK, out)

@@ -167,6 +167,14 @@ export interface Translation { logql: string; notes: string[]; suggestions: stri
 export const translate = (q: string, start: number, end: number, signal?: AbortSignal, lookups = false) =>
   json<Translation>('/logstore/api/v1/search', { q, start: ns(start), end: ns(end), lookups: String(lookups) }, signal, 'Source=ui');
 
+// searchTable has the store sort lines.
+export async function searchTable(params: Params, { start, end }: { start: number; end: number }, signal: AbortSignal): Promise<{ entries: Entry[]; warnings: string[] }> {
+  const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end) }, { signal, headers: lineHeaders('Source=ui') });
+  const { lines = [], ...found } = await res.json();
+  const entries = (lines as Parameters<typeof flatten>[0]).flatMap((line) => flatten([line], true));
+  return { warnings: [], ...found, entries: entries.map((entry, i) => ({ ...entry, id: `${entry.ts}#${i}` })) };
+}
+
 interface Listing { data?: string[] }
 export const labelNames = (start: number, end: number, query?: string, signal?: AbortSignal) =>
   json<Listing>('/loki/api/v1/labels', { start: ns(start), end: ns(end), query }, signal).then((r) => r.data ?? []);

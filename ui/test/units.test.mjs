@@ -9,7 +9,6 @@ import './functions.mjs';
 import './marks.mjs';
 import './rules.mjs';
 import './droprule.mjs';
-import './largest.mjs';
 import './licences.mjs';
 import './scope.mjs';
 import './imports.mjs';

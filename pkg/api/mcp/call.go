@@ -110,8 +110,14 @@ func widen(span model.Interval, expr syntax.Expr) model.Interval {
 
 // translate returns the LogQL of a search, and adds its notes for a time range to the result.
 func (c *call) translate(ctx context.Context, text string, span model.Interval) (syntax.Expr, error) {
-	t, err := search.Translate(text)
+	t, err := search.Parse(text)
 	if err != nil {
+		return nil, err
+	}
+	if t.Pipes().Written != nil {
+		return nil, refuse("this search has pipes: pass it to the tool search")
+	}
+	if err := t.Resolve(ctx, guarded{c.deps.Querier, c}, span); err != nil {
 		return nil, err
 	}
 	if _, err := syntax.ParseLog(text); err != nil { // explainEmpty explains a plain selector.

@@ -85,7 +85,7 @@ func (c *call) bytesOf(ctx context.Context, matchers []*labels.Matcher, interval
 	return c.estimates[key], nil
 }
 
-// guarded is the querier for the notes on a search, which read lines before the cost of its query is known.
+// guarded is the querier for the queries that package search writes: those of notes, pipes and subsearches.
 type guarded struct {
 	Querier
 	call *call

@@ -34,6 +34,7 @@ type Config struct {
 // implements it.
 type Querier interface {
 	search.Querier
+	search.Runner
 	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
 	TakeMatchers(ctx context.Context, bytes int64) (done func(), err error)

@@ -9,7 +9,9 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier/search"
 )
 
 const (
@@ -49,6 +51,9 @@ func (c *call) search(ctx context.Context) error {
 	around := c.args.number("context", 0, 0, maxContext)
 	limit := c.args.number("limit", max(1, 10/(1+around)), 1, maxLines)
 	at := c.position()
+	if t, err := search.Parse(c.args.text("query")); err == nil && t.Pipes().Written != nil {
+		return c.piped(ctx, &t, around, at.direction)
+	}
 	query, err := c.logQuery(ctx, c.span)
 	if err != nil {
 		return err
@@ -81,10 +86,14 @@ func (c *call) search(ctx context.Context) error {
 	if len(page) == 0 && c.resumed == nil {
 		return c.explainEmpty(ctx, query)
 	}
+	return c.printPage(ctx, query, page, around)
+}
+
+// printPage adds lines to the result, each with so many lines around it.
+func (c *call) printPage(ctx context.Context, query *syntax.LogQuery, page []entry, around int) error {
 	if len(page) == 0 {
 		return nil
 	}
-
 	p := newPrinter(&c.out, query, page, around > 0)
 	var excerpts []excerpt
 	for i, size := 0, 0; i < len(page) && size < c.out.budget; i++ {

@@ -104,3 +104,14 @@ func FuzzCursor(f *testing.F) {
 		}
 	})
 }
+
+func TestSearchWithPipes(t *testing.T) {
+	s := newStore(t)
+	s.add(service("web"), 1, "error", `user="a\nb" took=2s`)
+	s.add(service("web"), 2, "info", "user=bob took=20ms")
+	require.Equal(t, []string{theHour + "complete: 2 rows", `user="a\nb" slow=2s`, `user="bob" slow=20ms`},
+		s.call("search", args{"query": "* | stats max(took) as slow by user"}))
+	require.Contains(t, s.call("search", args{"query": "* | top user", "limit": 1})[0], "cut: the first 1 row")
+	require.Contains(t, s.call("search", args{"query": "* | sort took desc | limit 1"})[2], "took=2s")
+	require.Contains(t, s.call("search", args{"query": "-user:in(level:error | fields user)"})[3], "user=bob")
+}

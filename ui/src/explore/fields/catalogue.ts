@@ -69,11 +69,12 @@ export function withNumbers(log: string, field: Field): string {
   return field.sources.join() !== 'json' && /\|\s*json\b/.test(parsed) ? addStage(parsed, withoutErrors) : parsed;
 }
 
+// converted names the number in a field, as unwrap takes it.
+export const converted = ({ name, type }: Field) => (conversions[type] ? `${conversions[type]}(${name})` : name);
+
 // unwrapped makes a sample of each line that has a number in the field.
-export function unwrapped(log: string, field: Field): string {
-  const convert = conversions[field.type];
-  return `${withNumbers(log, field)} | unwrap ${convert ? `${convert}(${field.name})` : field.name} | __error__=""`;
-}
+export const unwrapped = (log: string, field: Field) =>
+  `${withNumbers(log, field)} | unwrap ${converted(field)} | __error__=""`;
 
 const hidden = /^(detected_level|observed_timestamp|severity_number|ts|time|timestamp|__.*)$/;
 const partOfURL = /^(_|https?_{3})/;

@@ -1,12 +1,11 @@
 import type { ComponentProps } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import type { Entry } from '../../api';
+import { type Entry, searchTable } from '../../api';
 import { Loading, Notice } from '../../parts';
-import type { Field } from '../fields/catalogue';
+import { converted, type Field, withNumbers } from '../fields/catalogue';
 import type { Scope } from '../fields/fieldpick';
 import { LogList } from '../lines/loglist';
 import { useLoad, Waiting } from '../load';
-import { largest, sourceOf } from './largest';
 import './table.css';
 
 const mostLines = 100;
@@ -23,9 +22,14 @@ interface Props extends Pick<ComponentProps<typeof LogList>, 'settings' | 'chang
 export function Sorted({ log, scope, field, listed, settings, change, open, show }: Props) {
   const { data, error, loading } = useLoad(
     async (signal) => {
-      const warnings = new Set<string>();
-      const lines = await largest(sourceOf(log, field, scope, signal, warnings), mostLines);
-      return { entries: lines.map(({ entry }, i) => ({ ...entry, id: `${entry.ts}#${i}` })), warnings: [...warnings] };
+      const params = { query: withNumbers(log, field), sort: converted(field), limit: mostLines };
+      const found = await searchTable(params, scope, signal);
+      // The page finds the fields of a line itself, and then knows which parser a filter on them needs.
+      const isOwn = ([label]: string[]) => RegExp(`[<\\s,]${label}[>=]`).test(log);
+      for (const { meta } of found.entries) {
+        meta.parsed = Object.fromEntries(Object.entries(meta.parsed ?? {}).filter(isOwn));
+      }
+      return found;
     },
     [log, scope.tag, field.type, field.sources.join()],
   );

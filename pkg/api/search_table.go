@@ -1,0 +1,92 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier/search"
+)
+
+// tableAnswer is the answer of searchTable without its lines.
+type tableAnswer struct {
+	search.Translation
+	search.Result
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// searchTable runs the search q with its pipes, and returns a table or lines. In place of q it takes a log query, and
+// the label by which its lines are sorted.
+func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
+	in := a.params(r)
+	req := search.Request{Limit: in.int("limit", 0), Direction: in.direction()}
+	req.Interval.Start, req.Interval.End = in.bounds(defaultSince)
+	if req.Limit < 0 {
+		in.fail(badRequest("limit must not be negative"))
+	}
+	if r.Form.Has("q") == r.Form.Has("sort") {
+		in.fail(badRequest("expected either the parameter q with a search, or query and sort"))
+	}
+	if in.err != nil {
+		return in.err
+	}
+
+	var out tableAnswer
+	r, warnings := withWarnings(r)
+	err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
+		if r.Form.Has("sort") {
+			out.Result, err = a.sortLogQL(ctx, req, r.Form.Get("query"), r.Form.Get("sort"))
+			return err
+		}
+		if out.Translation, err = search.Parse(r.Form.Get("q")); err != nil {
+			return err
+		}
+		out.Result, err = out.Run(ctx, a.deps.Querier, req)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	out.Warnings = warnings.List()
+	if r.Form.Get("lookups") != "false" {
+		r, _ = withWarnings(r) // The warnings of the lookups are not about the result.
+		out.Advise(r.Context(), a.deps.Querier, req.Interval)
+	}
+	if out.Columns != nil {
+		return writeJSON(w, http.StatusOK, out)
+	}
+	return a.writeSorted(w, r, &out)
+}
+
+// sortLogQL takes the label as unwrap does: took, duration(took) or bytes(size).
+func (a *API) sortLogQL(ctx context.Context, req search.Request, query, by string) (search.Result, error) {
+	lines, err := syntax.ParseLog(query)
+	if err != nil {
+		return search.Result{}, err
+	}
+	conversion, label, converts := strings.Cut(strings.TrimSuffix(by, ")"), "(")
+	if !converts {
+		conversion, label = "", by
+	}
+	return search.SortLogQL(ctx, a.deps.Querier, req, lines, label, conversion)
+}
+
+// writeSorted streams an answer with its lines.
+func (a *API) writeSorted(w http.ResponseWriter, r *http.Request, out *tableAnswer) error {
+	head, err := json.Marshal(out)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", jsonType)
+	flags, _ := encodingFlags(r)
+	e := encoders.Get().(*encoder)
+	e.w, e.cpu, e.err, e.reads = w, a.slotOf(r), nil, readingsOf(flags)
+	defer e.release()
+	e.raw(strings.TrimSuffix(string(head), "}") + `,"lines":`)
+	e.streams(out.Lines, true)
+	e.raw("}")
+	e.flush()
+	return ignoreGone(e.err)
+}
