@@ -18,6 +18,7 @@ import (
 
 	"logstore/internal/backoff"
 	"logstore/internal/redact"
+	"logstore/pkg/logql/searchexpr"
 )
 
 // Config has the address of the store and the credentials.
@@ -148,6 +149,21 @@ type Request struct {
 	Header http.Header
 }
 
+// asFormIfLong moves a query with the values of a subsearch into the body, since proxies refuse long addresses.
+func (r Request) asFormIfLong() Request {
+	const longestAddress = 4000
+	if r.Method != http.MethodGet || !strings.Contains(r.Query.Get("query"), searchexpr.FoundMark) {
+		return r
+	}
+	form := r.Query.Encode()
+	if len(form) <= longestAddress {
+		return r
+	}
+	header := http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
+	maps.Copy(header, r.Header)
+	return Request{Method: http.MethodPost, Path: r.Path, Body: []byte(form), Header: header}
+}
+
 // Do sends a request, with the configured retries, and returns the body of a 2xx answer. The body belongs to the
 // caller.
 func (c *Client) Do(ctx context.Context, r Request) (body []byte, header http.Header, err error) {
@@ -197,6 +213,7 @@ func (c *Client) once(ctx context.Context, r Request) ([]byte, http.Header, erro
 
 // send makes one attempt of a request, and returns a 2xx response, whose body the caller must close.
 func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
+	r = r.asFormIfLong()
 	req, err := http.NewRequestWithContext(ctx, r.Method, c.url(r.Path, r.Query), bytes.NewReader(r.Body))
 	if err != nil {
 		return nil, err

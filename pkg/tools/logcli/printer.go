@@ -27,6 +27,7 @@ const (
 	modeJSONL   = "jsonl"
 	modeTable   = "table"
 	modeExport  = "export"
+	modeCSV     = "csv"
 )
 
 // layouts are the names of time formats.
@@ -44,11 +45,13 @@ type outputFlags struct {
 	colored                 string // "true", "false", or "" to detect the terminal
 	// searched are the fields that a search names.
 	searched []searchexpr.Name
+	// writesTable is set if the result is the table of a search.
+	writesTable bool
 }
 
 func (o *outputFlags) register(set *flag.FlagSet) {
 	*o = outputFlags{}
-	set.StringVar(&o.mode, "output", modeDefault, "`MODE` of output: default, raw (only lines), jsonl (a JSON object for each line or series),\nexport (jsonl with structured metadata apart from labels: what push reads), table (metric results in columns)")
+	set.StringVar(&o.mode, "output", modeDefault, "`MODE` of output: default, raw (only lines), jsonl (a JSON object for each line or series),\nexport (jsonl with structured metadata apart from labels: what push reads), table (metric results in columns),\ncsv (the table of a search)")
 	set.StringVar(&o.mode, "o", modeDefault, "short for -output: a `MODE`")
 	set.BoolFunc("json", jsonHelp, func(s string) error {
 		on, err := strconv.ParseBool(s)
@@ -81,8 +84,12 @@ func (o *outputFlags) printer(io *cli.IO, quiet bool) (*printer, error) {
 	p := &printer{outputFlags: *o, paint: paint, io: io, out: bufio.NewWriterSize(io.Stdout, 64<<10), quiet: quiet}
 	switch o.mode {
 	case modeDefault, modeRaw, modeJSONL, modeTable, modeExport:
+	case modeCSV:
+		if !o.writesTable {
+			return nil, cli.Usagef("-output=csv is for a search that ends in a table, as with | stats count() by level")
+		}
 	default:
-		return nil, cli.Usagef("-output: there is no mode %q, only default, raw, jsonl, export and table", o.mode)
+		return nil, cli.Usagef("-output: there is no mode %q, only default, raw, jsonl, export, table and csv", o.mode)
 	}
 	var err error
 	if p.location, err = time.LoadLocation(o.zone); err != nil {

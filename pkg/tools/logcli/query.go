@@ -30,6 +30,8 @@ type query struct {
 	set            *flag.FlagSet
 	// asSearch makes a search of an argument that could also be literal text.
 	asSearch bool
+	// limitIsPipe is set if the search itself asks for no more lines than limit.
+	limitIsPipe bool
 }
 
 const (
@@ -123,6 +125,17 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, span clie
 	if q.stdin {
 		return q.stages(io, args)
 	}
+	typed, err := queryText(io, args...)
+	if err != nil {
+		return err
+	}
+	rest, done, err := q.pipes(ctx, io, cl, typed)
+	if done {
+		return err
+	}
+	if len(args) == 1 || rest != typed {
+		args = []string{rest} // The standard input can be read only once.
+	}
 	translate := q.literalLinesOf
 	if q.asSearch {
 		translate = q.linesOf
@@ -134,20 +147,11 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, span clie
 	if q.asSearch || q.subject.search != "" {
 		q.searched = searchedFields(text)
 	}
-	p, err := q.printer(io, q.quiet)
+	p, err := q.linePrinter(io)
 	if err != nil {
 		return err
 	}
-	choseLabels := len(q.include) > 0 || q.includeCommon
-	p.rows = q.asSearch && q.mode == modeDefault && io.OnTerminal() && !choseLabels
-	q.noteZone = p.location
-	r := client.Range{
-		Query: text, Start: span.Start, End: span.End, Limit: q.limit, Direction: client.Backward,
-		Step: time.Duration(q.step), Interval: time.Duration(q.interval), Categorize: q.mode == modeExport || q.context.wanted(), Explain: q.explain,
-	}
-	if q.forward {
-		r.Direction = client.Forward
-	}
+	r := q.rangeOf(text)
 	switch expr, err := syntax.Parse(text); {
 	case q.tail && err == nil && isMetric(expr):
 		return errors.New("only log queries can be tailed")
@@ -164,6 +168,29 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, span clie
 	}
 	// A newer store may accept what this program cannot parse, or else reports the error.
 	return q.logs(ctx, io, cl, r, p)
+}
+
+func (q *query) linePrinter(io *cli.IO) (*printer, error) {
+	p, err := q.printer(io, q.quiet)
+	if err != nil {
+		return nil, err
+	}
+	choseLabels := len(q.include) > 0 || q.includeCommon
+	p.rows = q.asSearch && q.mode == modeDefault && io.OnTerminal() && !choseLabels
+	q.noteZone = p.location
+	return p, nil
+}
+
+// rangeOf returns the request that the flags make of a query.
+func (q *query) rangeOf(text string) client.Range {
+	r := client.Range{
+		Query: text, Start: q.span.Start, End: q.span.End, Limit: q.limit, Direction: client.Backward,
+		Step: time.Duration(q.step), Interval: time.Duration(q.interval), Categorize: q.mode == modeExport || q.context.wanted(), Explain: q.explain,
+	}
+	if q.forward {
+		r.Direction = client.Forward
+	}
+	return r
 }
 
 // stages runs the query on the lines of the standard input.
@@ -183,13 +210,7 @@ func (q *query) stages(io *cli.IO, args []string) error {
 		return cli.Usagef("-output=table is for metric queries")
 	}
 	p.includeCommon = true // lines are written as they arrive, before common labels can be found
-	limit := 0
-	q.set.Visit(func(f *flag.Flag) {
-		if f.Name == "limit" {
-			limit = q.limit
-		}
-	})
-	return q.filter(io, text, limit, p)
+	return q.filter(io, text, q.givenLimit(), p)
 }
 
 func isMetric(expr syntax.Expr) bool {
@@ -250,7 +271,7 @@ func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r clien
 		return err
 	}
 	all.note(io, q.stats)
-	if q.limit > 0 && fetched > q.limit && !q.quiet {
+	if q.limit > 0 && fetched > q.limit && !q.quiet && !q.limitIsPipe {
 		io.Notef("stopped at -limit=%d, and there are more entries; -limit=0 writes all", q.limit)
 	}
 	return q.check(p.count > 0)

@@ -26,6 +26,8 @@ type subject struct {
 	// search is the argument if it was read as a search, and literal if it could have been but was not.
 	search  string
 	literal string
+	// advice has the notes on a search if they came with its result.
+	advice *client.Translation
 	// namesAreLabels is set if names that a search would also look for in lines were taken for stream labels.
 	namesAreLabels bool
 }
@@ -161,7 +163,7 @@ func (r *reading) readAs(io *cli.IO, text, logQL string) string {
 	r.subject.inStore = true
 	r.subject.lines = logQL
 	if logQL != text && !r.quiet {
-		io.Notef("the query is %s", logQL)
+		io.Notef("the query is %s", searchexpr.ShortenLists(logQL))
 	}
 	return logQL
 }
@@ -176,13 +178,17 @@ func (r *reading) noteArgument(ctx context.Context, io *cli.IO, cl *client.Clien
 	if r.subject.namesAreLabels && r.empty {
 		io.Notef("%s; logstore search also tests the fields of lines", onlyLabels)
 	}
-	if r.subject.search == "" {
-		return
-	}
 
-	found, err := cl.Search(ctx, r.subject.search, r.span, true)
-	if err != nil {
-		io.Notef("cannot check the terms of the search: %v", err)
+	found := r.subject.advice
+	if r.subject.search != "" {
+		checked, err := cl.Search(ctx, r.subject.search, r.span, true)
+		if err != nil {
+			io.Notef("cannot check the terms of the search: %v", err)
+		}
+		found = &checked
+	}
+	if found == nil {
+		return
 	}
 	for _, note := range found.Notes {
 		if note != search.NoLines || !r.empty { // noteEmpty has said so.

@@ -24,7 +24,8 @@ const (
 // noteEmpty says that the time range has no lines of the subject, and where they are. It says nothing if the range has
 // lines that gave no result. It reports whether it has named a line.
 func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) bool {
-	if isConstant(r.subject.lines) {
+	// At another time, a subsearch would find other values.
+	if expr, _ := syntax.Parse(r.subject.lines); syntax.RefuseFound(expr) != nil || isConstant(r.subject.lines) {
 		return false
 	}
 	known := r.span

@@ -1,0 +1,34 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"logstore/pkg/querier/search"
+)
+
+// Table is the result of a search with pipes: columns and rows, or else entries in their order.
+type Table struct {
+	Translation
+	search.Result
+	Entries []Entry `json:"-"`
+}
+
+// Table runs the search r.Query with its pipes. With lookups, the notes also say what the lines of the time range lack.
+func (c *Client) Table(ctx context.Context, r *Range, lookups bool) (*Table, error) {
+	values := TimeRange{r.Start, r.End}.with(
+		"q", r.Query, "limit", count(r.Limit), "direction", r.Direction, "lookups", strconv.FormatBool(lookups))
+	var out struct {
+		Table
+		Streams []Stream `json:"lines"`
+	}
+	err := c.get(ctx, "/logstore/api/v1/search/table", values, &out)
+	if refused, ok := errors.AsType[*StatusError](err); ok && refused.Status == http.StatusNotFound {
+		return nil, fmt.Errorf("this store cannot run pipes, so write LogQL, or upgrade the store: %w", err)
+	}
+	out.Entries = entriesOf(out.Streams, r.Categorize)
+	return &out.Table, err
+}

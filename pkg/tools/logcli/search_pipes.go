@@ -1,0 +1,94 @@
+package logcli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/querier/search"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
+)
+
+// givenLimit returns -limit if the command line has it, and else 0.
+func (q *query) givenLimit() (limit int) {
+	q.set.Visit(func(f *flag.Flag) {
+		if f.Name == "limit" {
+			limit = q.limit
+		}
+	})
+	return limit
+}
+
+// pipes writes the result of a search that ends in a table or in sorted lines, and reports whether it was one.
+// Otherwise it returns the text whose lines are to be listed.
+func (q *query) pipes(
+	ctx context.Context, io *cli.IO, cl *client.Client, text string,
+) (rest string, done bool, _ error) {
+	parsed, problem := search.Parse(text) // The store reports errors: a newer one may accept more.
+	pipes := parsed.Pipes()
+	switch {
+	case q.tail && parsed.HasSubsearch():
+		return "", true, errors.New(searchexpr.NeedsRange)
+	case problem != nil || pipes.Written == nil:
+		return text, false, nil
+	case q.tail:
+		return "", true, errors.New("a live tail has no end, so it cannot have pipes: leave them out")
+	case q.parts.prefix != "":
+		return "", true, cli.Usagef("-part-path-prefix is for searches without pipes")
+	case !pipes.IsTable() && pipes.SortBy == "":
+		// The first lines are listed page by page, so that there may be any number of them.
+		q.limit = min(cmp.Or(q.givenLimit(), pipes.Limit), pipes.Limit)
+		q.asSearch, q.limitIsPipe = true, q.limit == pipes.Limit
+		return parsed.WithoutPipes(), false, nil
+	case q.context.wanted() || q.explain || q.stats || q.interval != 0 || q.step != 0:
+		return "", true, cli.Usagef("-A, -B, -C, -explain, -stats, -interval and -step are for queries without " +
+			"these pipes, such as the LogQL of a column")
+	}
+	return "", true, q.piped(ctx, io, cl, text, &pipes)
+}
+
+func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text string, pipes *searchexpr.Pipes) error {
+	q.asSearch, q.writesTable = true, pipes.IsTable()
+	p, err := q.linePrinter(io)
+	if err != nil {
+		return err
+	}
+	if p.mode == modeTable && !pipes.IsTable() {
+		return cli.Usagef("-output=table is for tables and metric queries")
+	}
+	r := q.rangeOf(text)
+	if pipes.IsTable() || pipes.Limit > 0 {
+		r.Limit = q.givenLimit()
+	}
+	result, err := cl.Table(ctx, &r, !q.quiet)
+	if err != nil {
+		return err
+	}
+
+	q.subject = subject{inStore: true, lines: result.LogQL, advice: &result.Translation}
+	found := len(result.Rows)+len(result.Entries) > 0
+	if found {
+		io.Page()
+	}
+	if pipes.IsTable() {
+		for _, c := range result.Columns {
+			if c.LogQL != "" && !q.quiet {
+				io.Notef("%s is %s", c.Name, searchexpr.ShortenLists(c.LogQL))
+			}
+		}
+		err = p.searchTable(&result.Result, pipes.Histogram != "")
+	} else {
+		p.searched = append(searchedFields(q.readAs(io, text, result.LogQL)), searchexpr.NameOf(pipes.SortBy))
+		err = p.page(result.Entries)
+	}
+	if err != nil {
+		return err
+	}
+	if result.Cut && len(result.Rows)+len(result.Entries) == r.Limit && !q.quiet {
+		io.Notef("stopped at -limit=%d, and there are more; -limit=0 writes all", r.Limit)
+	}
+	return q.check(found)
+}

@@ -1,0 +1,127 @@
+package logcli
+
+import (
+	"encoding/csv"
+	"encoding/json"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"logstore/internal/jsonscan"
+	"logstore/pkg/querier/search"
+	"logstore/pkg/tools/cli"
+)
+
+// searchTable writes the table of a search. Only a person gets rounded figures with units.
+func (p *printer) searchTable(table *search.Result, bars bool) error {
+	switch p.mode {
+	case modeJSONL, modeExport:
+		p.rowObjects(table)
+	case modeCSV:
+		records := exactCells(table, asText)
+		if err := csv.NewWriter(p.out).WriteAll(records); err != nil {
+			return err
+		}
+	case modeRaw:
+		for _, cells := range exactCells(table, cli.OneLine)[1:] {
+			p.line(strings.Join(cells, "\t"))
+		}
+	default:
+		p.aligned(table, p.mode == modeTable || p.io.OnTerminal(), bars)
+	}
+	return p.out.Flush()
+}
+
+// rowObjects writes an object for each row, whose keys are in the order of the columns.
+func (p *printer) rowObjects(table *search.Result) {
+	for _, row := range table.Rows {
+		var members []byte
+		for i, value := range row.Cells() {
+			members = append(jsonscan.AppendString(append(members, ','), table.Columns[i].Name), ':')
+			if text, ok := value.(string); ok {
+				members = jsonscan.AppendString(members, text)
+				continue
+			}
+			number, _ := json.Marshal(value) // It is finite, or nil.
+			members = append(members, number...)
+		}
+		p.line("{" + string(members[1:]) + "}")
+	}
+}
+
+// exactCells returns the names of the columns, and the rows with all their digits. All text passes through escape.
+func exactCells(table *search.Result, escape func(string) string) [][]string {
+	records := make([][]string, 1+len(table.Rows))
+	for _, c := range table.Columns {
+		records[0] = append(records[0], escape(c.Name))
+	}
+	for i, row := range table.Rows {
+		records[1+i] = make([]string, len(table.Columns))
+		for k, value := range row.Cells() {
+			switch value := value.(type) {
+			case string:
+				records[1+i][k] = escape(value)
+			case float64:
+				records[1+i][k] = strconv.FormatFloat(value, 'f', -1, 64)
+			}
+		}
+	}
+	return records
+}
+
+var (
+	// Some spreadsheets skip white space before a formula, and some take full-width signs for one.
+	formula     = regexp.MustCompile(`^(?:[\t\r\n]|[\s\v\pZ\x{feff}]*[-=+@＝＋－＠])`)
+	plainNumber = regexp.MustCompile(`^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$`)
+)
+
+// asText puts an apostrophe before a text that a spreadsheet would run as a formula, as the page's downloads do.
+func asText(text string) string {
+	if formula.MatchString(text) && !plainNumber.MatchString(text) {
+		return "'" + text
+	}
+	return text
+}
+
+// aligned writes text flush left and figures flush right.
+func (p *printer) aligned(table *search.Result, forReading, bars bool) {
+	if len(table.Rows) == 0 {
+		return
+	}
+	records := exactCells(table, cli.OneLine)
+	groups := len(table.Rows[0].Group)
+	most := 1.0
+	for i, row := range table.Rows {
+		if forReading {
+			copy(records[1+i][groups:], table.Texts(row, p.location)[groups:])
+		}
+		most = max(most, row.Figures[len(row.Figures)-1])
+	}
+	// One long value must not push the figures of all rows off the screen.
+	const widest, longestBar = 80, 40
+	widths := make([]int, len(table.Columns))
+	for _, cells := range records {
+		for k := range cells {
+			if cells[k] == "" && k < groups {
+				cells[k] = "(none)" // Access logs have a dash as a value.
+			}
+			cells[k] = cell(cells[k])
+			widths[k] = max(widths[k], min(widest, utf8.RuneCountInString(cells[k])))
+		}
+	}
+
+	for i, cells := range records {
+		for k, text := range cells {
+			padding := strings.Repeat(" ", max(0, widths[k]-utf8.RuneCountInString(text)))
+			if cells[k] = padding + text; k < groups {
+				cells[k] = text + padding
+			}
+		}
+		if bars && forReading && i > 0 {
+			cells = append(cells, strings.Repeat("█", int(math.Ceil(longestBar*table.Rows[i-1].Figures[2]/most))))
+		}
+		p.line(strings.TrimRight(strings.Join(cells, "  "), " "))
+	}
+}
