@@ -8,7 +8,7 @@ import (
 	"logstore/pkg/querier/search"
 )
 
-// search translates the search q into LogQL. The time range only matters to the notes and to subsearches.
+// search translates the search q into LogQL. The time range only matters to notes, subsearches and units.
 func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	in := a.params(r)
 	var interval model.Interval
@@ -19,13 +19,22 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	if in.err != nil {
 		return in.err
 	}
-	out, err := search.ParseLines(r.Form.Get("q"))
+	parse := search.ParseLines // A client that knows no pipes would list the lines before them as the result.
+	if r.Form.Get("pipes") == "true" {
+		parse = search.Parse
+	}
+	out, err := parse(r.Form.Get("q"))
 	if err != nil {
 		return err
 	}
-	if out.HasSubsearch() {
-		resolve := func(ctx context.Context) error { return out.Resolve(ctx, a.deps.Querier, interval) }
-		if err := a.deps.Querier.WithTimeout(r.Context(), resolve); err != nil {
+	if out.HasSubsearch() || out.Pipes().Written != nil {
+		err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) error {
+			if err := out.Resolve(ctx, a.deps.Querier, interval); err != nil {
+				return err
+			}
+			return out.Describe(ctx, a.deps.Querier, interval)
+		})
+		if err != nil {
 			return err
 		}
 	}

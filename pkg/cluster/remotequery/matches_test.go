@@ -21,8 +21,10 @@ func TestFilterQuery(t *testing.T) {
 		`| json | a="b"`:                        `{any="stream"} | json | a="b"`,
 		`|= "a" | line_format "{{now}}" |= "b"`: `{any="stream"} |= "a"`,
 		`|= "a" | __tenant_id__="t"`:            `{any="stream"} |= "a"`,
+		`| __search__=~"? route:/"`:             `with tables {any="stream"} | __search__=~"? route:/"`,
 	} {
 		sel := logql.Selection{Stages: filterStages(`{a="b"} ` + stages)}
+		require.Equal(t, want, filterQuery(logql.Selection{Stages: filterStages(want)}))
 		require.Equal(t, want, filterQuery(sel), stages)
 		sel.WholeBlocks = true
 		require.Empty(t, filterQuery(sel), stages)

@@ -96,8 +96,9 @@ func (s hiddenScene) query() string {
 	}
 	lines += s.of("", "", "", "", ` |= "order"`, ` != "done"`)
 	if s.IntN(2) == 0 {
-		key := s.of("caller", "Caller", "http.route", "клиент", "2fa", "status", "method", "duration")
-		lines += fmt.Sprintf(" | label_format x=`{{field %q}}`", key) + s.of("", ` | x!=""`, ` | x=""`)
+		key := s.of("caller", "Caller", "http.route", "клиент", "2fa", "status", "method", "duration", "route")
+		call := s.of("field %q", "field %q", s.of("number %q", "unit %q", "values %q", "bucket %q 0 1 300"))
+		lines += fmt.Sprintf(" | label_format x=`{{"+call+"}}`", key) + s.of("", ` | x!=""`, ` | x=""`)
 	}
 	return fmt.Sprintf(s.of("sum by (x) (count_over_time(%s [1m]))", "sum(bytes_over_time(%s [1m]))", "%s"), lines)
 }

@@ -2,6 +2,8 @@ package pipeline
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -31,7 +33,7 @@ type entryFilter struct {
 	inAttributes skipindex.Probe
 }
 
-func newWordFilter(words []searchexpr.Word) (*entryFilter, error) {
+func newWordFilter(words []searchexpr.Word, areIDs bool) (*entryFilter, error) {
 	f := &entryFilter{verbatim: true, names: skipindex.IsAttribute, clue: &clue{}}
 	stage := &syntax.LineFilter{Op: syntax.LineMatches}
 	for _, word := range words {
@@ -53,6 +55,11 @@ func newWordFilter(words []searchexpr.Word) (*entryFilter, error) {
 
 	var err error
 	f.name = stage.String()
+	if areIDs { // An ID is also found as a word, so the probes hold.
+		f.name = fmt.Sprintf("IDs %x", sha256.Sum256(raw(f.name))) // The name is compared for each entry.
+		f.text = linematch.ContainsID(slices.Concat(words...))
+		return f, nil
+	}
 	f.text, err = linematch.NewFilter(stage)
 	return f, err
 }

@@ -62,7 +62,7 @@ func compileNode(n *searchexpr.Node) (c *clause, err error) {
 	c = &clause{not: n.Not, or: n.Or, children: make([]*clause, len(n.Children))}
 	switch {
 	case n.Words != nil:
-		c.words, err = newWordFilter(n.Words)
+		c.words, err = newWordFilter(n.Words, n.IDs)
 	case n.Term != nil:
 		c.term, err = newTerm(n.Term)
 	}

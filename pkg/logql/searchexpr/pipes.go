@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // The limits of the pipes of one search.
@@ -51,6 +52,8 @@ func (p *Pipes) Names() []string {
 
 // Step filters, sorts or cuts the rows of a table.
 type Step struct {
+	// Text is the pipe without its bar.
+	Text string
 	// Where must all hold for a row. With Any, one of them suffices.
 	Where []Comparison
 	Any   bool
@@ -176,7 +179,9 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 				p.expect(")", pipeForms[name])
 			}
 		case out.IsTable():
-			out.Steps = append(out.Steps, p.step(name, &out))
+			step := p.step(name, &out)
+			step.Text = name + strings.TrimRightFunc(p.Text[from+len(word):p.pos], unicode.IsSpace)
+			out.Steps = append(out.Steps, step)
 		default:
 			p.linePipe(name, from, &out)
 		}

@@ -30,8 +30,8 @@ var (
 
 // Column is a figure of each group.
 type Column struct {
-	// Span is the column as it was written, without its name.
-	Span
+	// Text is the column as it was written, without its name.
+	Text string
 	Name string
 	Func string
 	// Field is the argument, if that is a field. Count then counts the lines that have the field.
@@ -53,8 +53,9 @@ func (p *parser) stats(out *Pipes) {
 		if len(out.Columns) == MaxColumns {
 			p.fail(p.pos, fmt.Sprintf("stats has at most %d columns", MaxColumns), "")
 		}
+		from := p.pos
 		c := p.column()
-		p.checkNewName(c.From, c.Name, out)
+		p.checkNewName(p.since(from).From, c.Name, out)
 		out.Columns = append(out.Columns, c)
 	}
 	if out.By == nil && p.take("by") {
@@ -75,8 +76,11 @@ func (p *parser) top(out *Pipes) {
 	for slices.Contains(out.By, name) {
 		name += "()"
 	}
-	out.Columns = []Column{{Name: name, Func: Count}}
-	out.Steps = []Step{{Sort: []SortKey{{Column: len(out.By), Descending: true}}}, {Limit: n}}
+	out.Columns = []Column{{Text: Count, Name: name, Func: Count}}
+	out.Steps = []Step{
+		{Text: "sort " + Quote(name) + " desc", Sort: []SortKey{{Column: len(out.By), Descending: true}}},
+		{Text: fmt.Sprint("limit ", n), Limit: n},
+	}
 }
 
 func (p *parser) groups(out *Pipes) {
@@ -129,8 +133,8 @@ func (p *parser) column() Column {
 		c.If = p.condition("write count() if (level>=error)")
 	}
 
-	c.Span = p.since(from)
-	c.Name = p.Text[c.From:c.To]
+	c.Text = strings.TrimSpace(p.Text[from:p.pos])
+	c.Name = c.Text
 	if p.take("as") {
 		c.Name = p.name("write count() as n")
 	}

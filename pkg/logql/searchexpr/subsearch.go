@@ -28,12 +28,14 @@ type Subsearch struct {
 	Span
 	// Negated is set for NOT IN.
 	Negated bool
+	// Anywhere is set for the name *, which looks for IDs in the whole entry.
+	Anywhere bool
 	// Selector is the selector of LogQL that the search begins with, if any.
 	Selector Span
 	Nodes    []*Node
 	Pipes    Pipes
-	// Field has the values. If the result is a table, it is one of Pipes.By.
-	Field string
+	// Fields have the values. If the result is a table, they are among Pipes.By. Only Anywhere allows several.
+	Fields []string
 }
 
 var (
@@ -44,7 +46,7 @@ var (
 	// likeSubsearch matches the beginning of a list that the pipe fields follows somewhere.
 	likeSubsearch = regexp.MustCompile(`(?s)(?::in|\sIN\s*)\(.*\|\s*(?i:fields)\s`)
 	// endsInFields matches no valid list of values.
-	endsInFields = regexp.MustCompile(`\|\s*(?i:fields)\s+(?:[\pL\pM\pN_.@/\[\]*-]+|` + quoted + `)\s*$`)
+	endsInFields = regexp.MustCompile(`\|\s*(?i:fields)\s+(?:(?:[\pL\pM\pN_.@/\[\]*-]+|` + quoted + `)\s*(?:,\s*|$))+$`)
 )
 
 // MentionsSubsearch reports whether a text that is not valid otherwise was probably meant to have a subsearch.
@@ -95,8 +97,22 @@ func (p *parser) valuesOrSubsearch(t *Term, list, negated bool) *Node {
 	return n
 }
 
+// anywhere reads a subsearch or a list whose name is a star, and returns nil if none follows. Its term has no name.
+func (p *parser) anywhere() *Node {
+	t := Term{NameSpan: Span{p.pos, p.pos + len("*")}}
+	switch rest := p.Text[p.pos:]; {
+	case strings.HasPrefix(rest, "*:"+FoundMark):
+		p.pos += len("*:")
+		return p.found(t)
+	case strings.HasPrefix(rest, "*:in(") && endsInFields.MatchString(enclosed(rest[len("*:in"):])):
+		p.pos += len("*:in")
+		return p.subsearch(&t, false)
+	}
+	return nil
+}
+
 func (p *parser) subsearch(t *Term, negated bool) *Node {
-	sub := &Subsearch{Negated: negated}
+	sub := &Subsearch{Negated: negated, Anywhere: t.Label == ""}
 	p.pos++
 	sub.Selector = Span{p.pos, p.pos + len(LeadingSelector.FindString(p.Text[p.pos:]))}
 	p.pos = sub.Selector.To
@@ -110,13 +126,17 @@ func (p *parser) subsearch(t *Term, negated bool) *Node {
 	sub.Pipes = p.pipes(true)
 	p.expect("|", subsearchHint)
 	p.expect("fields", subsearchHint)
-	switch by := sub.Pipes.By; {
-	case !sub.Pipes.IsTable():
-		sub.Field = p.fieldName(subsearchHint)
-	case by == nil:
-		p.fail(p.pos, "this table has no groups", "write customer:in(level>=error | top 3 customer | fields customer)")
-	default:
-		sub.Field = by[p.columnOf(by)]
+	for more := true; more; more = sub.Anywhere && p.take(",") {
+		switch by := sub.Pipes.By; {
+		case len(sub.Fields) == MaxGroups:
+			p.fail(p.pos, fmt.Sprintf("fields has at most %d names", MaxGroups), "")
+		case !sub.Pipes.IsTable():
+			sub.Fields = append(sub.Fields, p.fieldName(subsearchHint))
+		case by == nil:
+			p.fail(p.pos, "this table has no groups", "write user:in(level>=error | top 3 user | fields user)")
+		default:
+			sub.Fields = append(sub.Fields, by[p.columnOf(by)])
+		}
 	}
 	p.expect(")", "fields ends the inner search, and names one field")
 	p.prose = false
@@ -150,11 +170,11 @@ func (s *Subsearch) List(values []string) string {
 	return strings.ReplaceAll(string(text), "`", `\x60`) + "]"
 }
 
-// CutQuoted reads the values at the beginning of a text, each of which is a space and a string of Go.
+// CutQuoted reads the values at the beginning of a text, each of which is a space and a string of Go. None is empty.
 func CutQuoted(text string) (values []string, rest string) {
 	for strings.HasPrefix(text, ` "`) {
 		quoted, err := strconv.QuotedPrefix(text[1:])
-		if err != nil {
+		if err != nil || quoted == `""` {
 			break
 		}
 		value, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it.
@@ -177,6 +197,13 @@ func (p *parser) found(t Term) *Node {
 		return &Node{Or: true}
 	}
 
+	if t.Label == "" {
+		n := &Node{IDs: true}
+		for _, id := range values {
+			n.Words = append(n.Words, Word{id})
+		}
+		return n
+	}
 	t.Found = true
 	t.Tests = make([]Test, len(values))
 	for i, value := range values {

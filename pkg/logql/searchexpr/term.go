@@ -46,6 +46,9 @@ func (p *parser) term() *Node {
 	if p.refuseForeign(rest) {
 		return &Node{}
 	}
+	if n := p.anywhere(); n != nil {
+		return n
+	}
 	if m := fieldAt(rest); m != nil {
 		return p.field(m[1], m[2])
 	}

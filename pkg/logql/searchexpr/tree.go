@@ -50,8 +50,9 @@ type Node struct {
 	// Or is set if one of the children suffices.
 	Or       bool
 	Children []*Node
-	// Words are alternatives.
+	// Words are alternatives. With IDs they are the values of a subsearch, which linematch.ContainsID looks for.
 	Words     []Word
+	IDs       bool
 	Term      *Term
 	Subsearch *Subsearch
 }

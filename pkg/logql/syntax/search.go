@@ -124,6 +124,9 @@ func (p *parser) parseSearch() (Stage, error) {
 // regexpsOf returns the regular expressions that a search is compiled to.
 func regexpsOf(search *searchexpr.Search) (out []string) {
 	for n := range searchexpr.Leaves(search.Nodes...) {
+		if n.IDs {
+			continue
+		}
 		for _, word := range n.Words {
 			out = append(out, word.Regexp())
 		}

@@ -95,18 +95,21 @@ var rangeOps = map[string]string{
 	searchexpr.LastSeen:   syntax.OpMaxOverTime,
 }
 
-// aggregating returns the query of a column over its lines. Of a share it returns the numerator.
-func aggregating(c *searchexpr.Column, lines *syntax.LogQuery, window time.Duration, by ...string) syntax.SampleExpr {
-	agg := &syntax.RangeAggregation{Op: rangeOps[c.Func], Range: window, Unwrap: &syntax.Unwrap{Label: valueLabel}}
+// aggregating returns the query of a column over its lines. Of a share it returns the numerator. The label gets the
+// values of the column's field.
+func aggregating(
+	c *searchexpr.Column, lines *syntax.LogQuery, label string, window time.Duration, by ...string,
+) syntax.SampleExpr {
+	agg := &syntax.RangeAggregation{Op: rangeOps[c.Func], Range: window, Unwrap: &syntax.Unwrap{Label: label}}
 	switch {
 	case agg.Op == "":
 		return counting(lines, window, by...)
 	case c.Field == "":
 		agg.Query, agg.Unwrap.Label = lines, syntax.TimestampLabel
 	case c.ReadsNumbers():
-		agg.Query = withField(lines, valueLabel, c.Field, syntax.ToNumber)
+		agg.Query = withField(lines, label, c.Field, syntax.ToNumber)
 	default:
-		agg.Query, agg.Unwrap.Conversion = withField(lines, valueLabel, c.Field, ""), syntax.ConversionHash
+		agg.Query, agg.Unwrap.Conversion = withField(lines, label, c.Field, ""), syntax.ConversionHash
 	}
 
 	if agg.Properties().Param {
@@ -135,7 +138,7 @@ func (t *Translation) figuresOf(p *part, window time.Duration) (columns []Column
 		if err != nil {
 			return nil, nil, err
 		}
-		figures = append(figures, figure{&c, lines, aggregating(&c, lines, window, by...)})
+		figures = append(figures, figure{&c, lines, aggregating(&c, lines, valueLabel, window, by...)})
 	}
 
 	for i, field := range p.pipes.By {

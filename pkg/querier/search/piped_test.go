@@ -114,7 +114,7 @@ func TestNotesOnTables(t *testing.T) {
 		"* | stats avg(took)":                "Left out: 1 line whose took is no number.",
 		"* | histogram took":                 "Left out: 1 line whose took is no number.",
 		"* | sort user":                      "Left out: 3 lines whose user is no number.",
-		"* | stats avg(mixed)":               "mixed has 1 bare number and 1 duration.",
+		"* | stats avg(mixed)":               "mixed has bare numbers and durations.",
 		"* | top usr":                        "None of these lines has the field usr.",
 		"n:in(* | fields usr)":               "None of these lines has the field usr.",
 		"* | stats max(n) as m | where m>1s": "m>1s takes it as milliseconds",
@@ -390,4 +390,36 @@ func FuzzPipes(f *testing.F) {
 		parsed, _ := Parse(text)
 		parsed.Advise(s.ctx, s.querier, s.interval)
 	})
+}
+
+func TestIDsAnywhere(t *testing.T) {
+	for name, opts := range storages {
+		s := newStore(t, opts)
+		s.add(serviceStream("api"), `{"level":"error","req":{"id":"request-12"}}`)
+		s.add(serviceStream("api"), `{"level":"error","req":{"id":"-"}}`)
+		s.add(serviceStream("otel"), "level=error", "trace_id", "4bf92f3577b34da6")
+		s.add(serviceStream("proxy"), `- - "GET / HTTP/1.1" 200 request-12`)
+		s.add(serviceStream("proxy"), `- - "GET / HTTP/1.1" 200 request-123`)
+		s.add(serviceStream("java"), "INFO [shop,4bf92f3577b34da6] paid")
+		s.add(serviceStream("worker"), "sent", "correlation", "request-12")
+		const text = "*:in(level:error | fields req.id, trace_id) | top service"
+		for range 3 {
+			assert.Equal(t, `service,count [["api",1],["java",1],["otel",1],["proxy",1],["worker",1]]`, s.cells(text), name)
+			assert.Equal(t, `service,count [["api",1],["proxy",1]]`, s.cells("-"+text), name)
+		}
+		_, said, _ := s.piped(s.querier, text)
+		assert.Contains(t, said, "leaves out 1 other value")
+	}
+}
+
+func TestDescription(t *testing.T) {
+	s := payments(t, limits.DefaultLimits())
+	parsed, err := Parse("* | stats by (user) max(took) as t, sum(absent_ms) | WHERE t>1 | sort t desc ")
+	require.NoError(t, err)
+	require.NoError(t, parsed.Describe(s.ctx, s.querier, s.interval))
+	d := parsed.Description
+	require.Equal(t, []DescribedStep{{"where t>1", []string{"t"}, false}, {"sort t desc", []string{"t"}, true}}, d.Steps)
+	require.Equal(t, "max(took)", d.Figures[0].Text)
+	require.Contains(t, d.Figures[0].LogQL, "unwrap __value_seconds")
+	require.Equal(t, "milliseconds", d.Figures[1].Unit)
 }

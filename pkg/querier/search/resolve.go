@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"logstore/internal/bytesize"
 	"logstore/internal/english"
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -31,14 +33,12 @@ func (t *Translation) Resolve(ctx context.Context, q Runner, interval model.Inte
 		if err != nil {
 			return err
 		}
-		values, err := r.valuesOf(sub.Field)
+		values, err := r.listOf(sub)
 		if err != nil {
 			return err
 		}
-		slices.Sort(values)
-		values = slices.DeleteFunc(slices.Compact(values), func(value string) bool { return value == "" })
 
-		found := english.Plural(len(values), "value") + " of " + searchexpr.Quote(sub.Field)
+		found := english.Plural(len(values), "value") + " of " + strings.Join(sub.Fields, ", ")
 		if list := warnings.List(); len(list) > 0 {
 			return fmt.Errorf("%w: the search in in(…) has found %s, but these may not be all; try again later, or "+
 				"narrow it: %s", completeness.ErrIncomplete, found, strings.Join(list, "; "))
@@ -59,6 +59,34 @@ func tooManyValues(found string) error {
 		found, english.Grouped(searchexpr.MaxFoundValues), bytesize.Short(searchexpr.MaxFoundBytes))
 }
 
+// listOf returns the distinct values of a subsearch in ascending order.
+func (r *run) listOf(sub *searchexpr.Subsearch) ([]string, error) {
+	distinct := map[string]bool{}
+	noIDs := map[string]bool{}
+	for _, field := range sub.Fields {
+		values, err := r.valuesOf(field)
+		if err != nil {
+			return nil, err
+		}
+		for _, value := range values {
+			switch {
+			case value == "":
+			case !sub.Anywhere:
+				distinct[value] = true
+			case meaning.IDIn(value) != "":
+				distinct[meaning.IDIn(value)] = true
+			default:
+				noIDs[value] = true // A placeholder such as a dash would be found in all sorts of lines.
+			}
+		}
+	}
+	if len(noIDs) > 0 {
+		r.out.note(fmt.Sprintf("*:in(…) looks only for IDs, and leaves out %s.%s To find such values, name the field.",
+			english.Plural(len(noIDs), "other value"), someValues(slices.Sorted(maps.Keys(noIDs)))))
+	}
+	return slices.Sorted(maps.Keys(distinct)), nil
+}
+
 // valuesOf returns the values that a field has in the result, in any order and perhaps repeatedly.
 func (r *run) valuesOf(field string) (values []string, _ error) {
 	if r.pipes.IsTable() {
@@ -76,8 +104,9 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 	}
 	lines := withField(r.lines, label, field, syntax.ToValues)
 	if r.pipes.Limit > 0 {
-		r.lines = lines
-		listed, err := r.listLines()
+		labelled := *r
+		labelled.lines = lines
+		listed, err := labelled.listLines()
 		for _, line := range listed.Lines {
 			add(labelIn(line, label))
 		}
@@ -87,7 +116,8 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 	counts, err := r.count(lines, label)
 	if errors.Is(err, engine.ErrMaxMemory) {
 		distinct := &searchexpr.Column{Func: searchexpr.CountUniq, Field: field}
-		n, _, _ := r.evaluate(aggregating(distinct, r.lines, r.window())) // If this fails, the first error says why.
+		// If this fails, too, the first error says why.
+		n, _, _ := r.evaluate(aggregating(distinct, r.lines, valueLabel, r.window()))
 		if len(n) > 0 && n[0].Points[0].V > searchexpr.MaxFoundValues {
 			return nil, tooManyValues("about " + english.Plural(int(n[0].Points[0].V), "value"))
 		}

@@ -25,6 +25,8 @@ type Translation struct {
 	Highlights []string `json:"highlights,omitempty"`
 	// Focus has the matchers that the terms would be if their names were stream labels. See the function Focus.
 	Focus []string `json:"focus,omitempty"`
+	// Description is set by Describe.
+	Description *Description `json:"pipes,omitempty"`
 
 	// search is nil if the text was LogQL. selector is the one that the text begins with, if any.
 	search   *searchexpr.Search
@@ -180,7 +182,7 @@ func queryOf(matchers []*labels.Matcher, terms []string) *syntax.LogQuery {
 // Highlights returns regular expressions for the text that some nodes ask for.
 func Highlights(nodes []*searchexpr.Node) (out []string) {
 	for _, n := range nodes {
-		if n.Not {
+		if n.Not || n.IDs {
 			continue
 		}
 		out = append(out, Highlights(n.Children)...)

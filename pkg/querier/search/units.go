@@ -50,7 +50,7 @@ func unitOfName(field string) string {
 
 // unitOf returns the unit that all numbers of a field have, or "", given the lines of each unitLabel. It adds notes on
 // the values that are left out, and on numbers that cannot be compared.
-func (r *run) unitOf(field string, counts engine.Vector) (unit string) {
+func (r *run) unitOf(field string, counts engine.Vector) string {
 	lines := map[string]int{}
 	for i := range counts {
 		lines[counts[i].Labels.Get(unitLabel)] += int(counts[i].Points[0].V)
@@ -62,23 +62,28 @@ func (r *run) unitOf(field string, counts engine.Vector) (unit string) {
 	if lines[""] > 0 && len(lines) == 1 {
 		r.out.noteMissing(field)
 	}
+	return r.out.commonUnit(field, lines)
+}
 
+// commonUnit returns the unit that all numbers of a field have, given the lines of each unitLabel, or else adds a note.
+func (t *Translation) commonUnit(field string, lines map[string]int) (unit string) {
 	var kinds []string
 	mixed := false
-	for written, noun := range [...]string{"bare number", "duration", "size"} {
+	for written, noun := range [...]string{"bare numbers", "durations", "sizes"} {
 		own := searchexpr.Unit(written).String()
 		if lines[own] == 0 {
 			continue
 		}
-		kinds = append(kinds, english.Plural(lines[own], noun))
+		kinds = append(kinds, noun)
 		if searchexpr.Unit(written) == searchexpr.Plain {
 			own = unitOfName(field)
 		}
 		mixed, unit = mixed || (len(kinds) > 1 && own != unit), own
 	}
 	if mixed {
-		r.out.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
-			"so they may not be comparable. Search one service at a time.", name, strings.Join(kinds, " and ")))
+		t.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
+			"so they may not be comparable. Search one service at a time.",
+			searchexpr.Quote(field), strings.Join(kinds, " and ")))
 		return ""
 	}
 	return unit

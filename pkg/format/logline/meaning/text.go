@@ -55,7 +55,7 @@ func withoutHeader(text string) string {
 	rest := message
 	for m := leadingID.FindStringSubmatch(rest); len(m) > 0 && m[0] != rest; m = leadingID.FindStringSubmatch(rest) {
 		// A sentence about an ID begins in the same way: "trace_id: not found".
-		isID := idIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789")
+		isID := IDIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789")
 		if isUnset := strings.HasSuffix(m[0], "=, "); !isID && !isUnset {
 			break
 		}

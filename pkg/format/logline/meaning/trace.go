@@ -27,8 +27,8 @@ var tracesInText = []struct {
 	{"[", regexp.MustCompile(`^\[[\w.-]*,([0-9a-f]{16,32}),[0-9a-f]{16}`)}, // Spring's [service,trace,span]
 }
 
-// idIn returns the ID in a value, or "".
-func idIn(value string) string {
+// IDIn returns the ID in a value, or "".
+func IDIn(value string) string {
 	if m := traceparent.FindStringSubmatch(value); m != nil {
 		value = m[1]
 	}
@@ -43,8 +43,8 @@ func idIn(value string) string {
 }
 
 func (e *Entry) bestID(r role) Field {
-	f := e.best(r, func(f Field) bool { return idIn(f.Value) != "" })
-	f.Value = idIn(f.Value)
+	f := e.best(r, func(f Field) bool { return IDIn(f.Value) != "" })
+	f.Value = IDIn(f.Value)
 	return f
 }
 
@@ -59,7 +59,7 @@ func (e *Entry) Trace() Field {
 		for i := strings.Index(rest, form.hint); i >= 0; i = strings.Index(rest, form.hint) {
 			m := form.expr.FindStringSubmatch(rest[i:])
 			// Without a digit it is a word of a sentence about trace IDs.
-			if len(m) > 1 && idIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789") {
+			if len(m) > 1 && IDIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789") {
 				return Field{Name: "trace_id", Value: m[1]}
 			}
 			rest = rest[i+len(form.hint):]

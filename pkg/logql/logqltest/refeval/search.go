@@ -24,7 +24,7 @@ func (l *Line) matchesAll(nodes []*searchexpr.Node) bool {
 func (l *Line) matches(n *searchexpr.Node) bool {
 	switch {
 	case n.Words != nil:
-		return slices.ContainsFunc(n.Words, l.hasWord) != n.Not
+		return slices.ContainsFunc(n.Words, func(w searchexpr.Word) bool { return l.hasWord(w, n.IDs) }) != n.Not
 	case n.Term != nil:
 		return l.hasTerm(n.Term) != n.Not
 	case n.Or:
@@ -34,14 +34,21 @@ func (l *Line) matches(n *searchexpr.Node) bool {
 }
 
 // hasWord looks at the line, at the line without its escapes, and at the values of attributes.
-func (l *Line) hasWord(word searchexpr.Word) bool {
+func (l *Line) hasWord(word searchexpr.Word, isID bool) bool {
 	texts := []string{l.Text, string(logline.AppendDecoded(nil, []byte(l.Text)))}
 	for _, pair := range l.entry.Metadata {
 		if skipindex.IsAttribute(pair.Name) {
 			texts = append(texts, pair.Value)
 		}
 	}
-	return slices.ContainsFunc(texts, regexp.MustCompile("(?i)"+word.Regexp()).MatchString)
+	expr := "(?i)" + word.Regexp()
+	if isID {
+		expr = word.Regexp() + `([^[:alnum:]]|$)`
+	}
+	if isID && expr[0] >= '0' && expr[0] <= '9' {
+		expr = `(^|\D)` + expr
+	}
+	return slices.ContainsFunc(texts, regexp.MustCompile(expr).MatchString)
 }
 
 // found is a value that an entry has under a name.

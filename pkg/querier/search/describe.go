@@ -1,0 +1,125 @@
+package search
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+)
+
+// Description takes the pipes of a search apart, so that a client can draw and edit them without a parser of its own.
+// Its LogQL has a window of five minutes.
+type Description struct {
+	// Text has all pipes, from the first bar on.
+	Text string `json:"text"`
+	// Groups and Figures are the columns of stats or top. Count is the LogQL that counts all lines of each group.
+	Groups  []Column          `json:"groups"`
+	Figures []DescribedFigure `json:"figures"`
+	Count   string            `json:"count,omitempty"`
+	// Steps are the pipes that work on rows, with those that top stands for.
+	Steps []DescribedStep `json:"steps"`
+
+	Histogram  string `json:"histogram,omitempty"`
+	SortBy     string `json:"sort_by,omitempty"`
+	Descending bool   `json:"descending,omitempty"`
+	Limit      int    `json:"limit,omitempty"`
+}
+
+// DescribedFigure is a column of stats.
+type DescribedFigure struct {
+	Column
+	// Text is the column as it is written, without its name. Field is set if it summarizes the numbers of that field.
+	Text  string `json:"text"`
+	Field string `json:"field,omitempty"`
+}
+
+// DescribedStep is where, sort or limit.
+type DescribedStep struct {
+	Text string `json:"text"`
+	// Columns are the names that it reads. Descending is the direction of the first key of a sort.
+	Columns    []string `json:"columns"`
+	Descending bool     `json:"descending,omitempty"`
+}
+
+// Describe sets the Description of a resolved search that has pipes. The units of its numbers are those of the newest
+// lines in a time range.
+func (t *Translation) Describe(ctx context.Context, q Querier, interval model.Interval) error {
+	const window = 5 * time.Minute
+	if t.Pipes().Written == nil {
+		return nil
+	}
+	p := t.outer()
+	d := &Description{
+		Text:       strings.TrimSpace(t.search.Text[len(t.WithoutPipes()):]),
+		Groups:     []Column{},
+		Figures:    []DescribedFigure{},
+		Steps:      describeSteps(&p.pipes),
+		Histogram:  p.pipes.Histogram,
+		SortBy:     p.pipes.SortBy,
+		Descending: p.pipes.Descending,
+		Limit:      p.pipes.Limit,
+	}
+	if t.Description = d; p.pipes.Columns == nil {
+		return nil
+	}
+	columns, figures, err := t.figuresOf(&p, window)
+	if err != nil {
+		return err
+	}
+	d.Groups, d.Count = columns[:len(p.pipes.By)], figures[len(figures)-1].query.String()
+
+	l := &lookups{ctx: querier.WithInternalQueries(ctx, ""), querier: q, interval: interval}
+	units := map[string]string{}
+	for i, column := range columns[len(p.pipes.By):] {
+		f := figures[i]
+		described := DescribedFigure{Column: column, Text: f.Text}
+		if f.ReadsNumbers() {
+			lines, err := t.linesIn(&part{selector: p.selector, nodes: p.nodes},
+				&searchexpr.Column{Func: searchexpr.Count, Field: f.Field, If: f.If})
+			if err != nil {
+				return err
+			}
+			key := lines.String()
+			if _, known := units[key]; !known {
+				units[key] = t.sampledUnit(l, lines, f.Field)
+			}
+			// A rule or a panel keeps only the LogQL, so the name of the unwrapped label tells the unit.
+			label := strings.TrimSuffix("__value_"+units[key], "_")
+			described.Field, described.Unit = f.Field, units[key]
+			described.LogQL = aggregating(f.Column, f.lines, label, window, groupLabels(p.pipes.By)...).String()
+		}
+		d.Figures = append(d.Figures, described)
+	}
+	return nil // If a lookup has failed, a unit is missing. The query of the column then reports the cause.
+}
+
+func describeSteps(pipes *searchexpr.Pipes) []DescribedStep {
+	names, steps := pipes.Names(), []DescribedStep{}
+	for _, step := range pipes.Steps {
+		s := DescribedStep{Text: step.Text, Columns: []string{}}
+		for _, key := range step.Sort {
+			s.Columns, s.Descending = append(s.Columns, names[key.Column]), step.Sort[0].Descending
+		}
+		for _, c := range step.Where {
+			s.Columns = append(s.Columns, names[c.Column])
+		}
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+// sampledUnit returns the unit that a field has in the newest lines, or without such lines the unit of its name.
+func (t *Translation) sampledUnit(l *lookups, lines *syntax.LogQuery, field string) string {
+	written := map[string]int{}
+	for _, s := range l.newest(withField(lines, unitLabel, field, syntax.ToUnit), sampleLines) {
+		written[s.Labels.Get(unitLabel)]++
+	}
+	if len(written) == 0 {
+		return unitOfName(field)
+	}
+	return t.commonUnit(field, written)
+}
