@@ -77,7 +77,7 @@ func (a *Request) Append(dst []byte, p Part) []byte {
 		return strconv.AppendInt(dst, int64(a.Status), 10)
 	case p == Duration && a.HasDuration:
 		return appendSeconds(dst, a.Duration)
-	case p == Route && a.route == nil:
+	case p == Route && a.route == nil && isTarget(a.Path):
 		return AppendRoute(dst, a.Path)
 	}
 

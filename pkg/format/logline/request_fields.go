@@ -1,5 +1,7 @@
 package logline
 
+import "bytes"
+
 // partEndings has the endings of the names under which loggers write each part of a request. Case and separators do not
 // count, so "statuscode" is also http.response.status_code and res.statusCode.
 var partEndings = [Parts][]string{
@@ -57,7 +59,7 @@ type RequestFields struct {
 // Add looks at one field, and returns the part that it holds. The request retains the value.
 func (r *RequestFields) Add(name, value []byte) Part {
 	a := &r.found
-	if r.Last == Route && a.route == nil && len(value) > 0 && hasEnding(name, "httproute") {
+	if r.Last == Route && a.route == nil && len(value) > 0 && bytes.HasSuffix(name, []byte(RouteAttribute)) {
 		a.route = value
 	}
 	if status := statusOf(value); status != 0 && Status.NamedBy(name) {

@@ -3,6 +3,7 @@ package logline
 import (
 	"bytes"
 	"regexp"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -19,6 +20,13 @@ const (
 )
 
 var apiVersion = regexp.MustCompile(`^v\d\d?(\.\d\d?|(alpha|beta)\d?)?$`)
+
+// MayComeFromPath reports whether a route that begins with a text may be made of a path. Any other route is the value
+// of a field whose name ends in "route".
+func MayComeFromPath(prefix string) bool {
+	const scheme = "http"
+	return strings.HasPrefix(prefix, "/") || strings.HasPrefix(scheme, prefix[:min(len(prefix), len(scheme))])
+}
 
 // AppendRoute appends a path with wildcards for its IDs: the segments with a digit, except for versions such as v1, and
 // the segments that cannot stand in a pattern.

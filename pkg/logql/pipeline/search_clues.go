@@ -45,7 +45,7 @@ func (t *term) findClue() *clue {
 	}
 
 	// A part of a request has no key, and what surrounds its value is not known.
-	own := t.part == logline.NoPart
+	own := t.part == logline.NoPart || (t.part == logline.Route && !slices.ContainsFunc(t.tests, mayAcceptPath))
 	var key []run
 	if own && t.found == nil { // Probing the key anew with each of thousands of values would rule out little more.
 		key = runsOfKey(t.Key)
@@ -73,11 +73,24 @@ func (t *term) findClue() *clue {
 
 	c.probes = append(c.probes, t.arrayProbes(alternatives)...)
 
-	holdsPart := func(name string) bool { return !own && describesRequest(name, t.part) }
-	if !own {
+	holdsPart := func(name string) bool {
+		if own {
+			return t.part == logline.Route && strings.HasSuffix(name, logline.RouteAttribute)
+		}
+		return describesRequest(name, t.part)
+	}
+	if t.part != logline.NoPart {
 		c.probes = append(c.probes, skipindex.Metadata(holdsPart, nil))
 	}
 	return c.withFilter(func(name string) bool { return mayHold(nil, name, &t.Name) || holdsPart(name) })
+}
+
+// mayAcceptPath reports whether a test may accept a route that is made of a path.
+func mayAcceptPath(test valueTest) bool {
+	if test.matcher != nil {
+		return strings.Contains(test.Pattern, "(?") || logline.MayComeFromPath(test.matcher.Prefix())
+	}
+	return test.Any || logline.MayComeFromPath(test.Text)
 }
 
 // runsOfKey returns the texts that a verbatim line has if it has a key. An underscore may stand for punctuation or

@@ -74,12 +74,19 @@ func unknown(what, name string) string {
 	return "unknown " + what + " " + Phrase(truncate.Short(name))
 }
 
-func nearestPipe(name string) string {
-	return didyoumean.Nearest(name, slices.Sorted(maps.Keys(pipeForms))...)
+// restHint is the hint for a word that follows a complete pipe.
+func restHint(pipe, word string) string {
+	switch {
+	case pipeForms[word] != "":
+		return "put a | before " + word
+	case pipe == "stats":
+		return "put commas between columns and between fields, and as before a name: " + pipeForms[pipe]
+	}
+	return pipeForms[pipe]
 }
 
 func pipeHint(name string) string {
-	switch near := nearestPipe(name); {
+	switch near := didyoumean.Nearest(name, slices.Sorted(maps.Keys(pipeForms))...); {
 	case foreignPipes[name] != "":
 		return foreignPipes[name]
 	case slices.Contains(functions, name) || percentile.MatchString(name):
@@ -127,5 +134,6 @@ func BeginsWithPipe(text string) bool {
 		"label_format":
 		return false
 	}
-	return foreignPipes[name] != "" || nearestPipe(name) != ""
+	// A name that is only like a pipe may be a label without its comparison, as status is.
+	return foreignPipes[name] != "" || pipeForms[name] != "" || name == "stat"
 }

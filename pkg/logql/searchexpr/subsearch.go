@@ -87,6 +87,8 @@ func (p *parser) valuesOrSubsearch(t *Term, list, negated bool) *Node {
 	n := p.parenthesized()
 	p.group, p.list = nil, false
 	switch {
+	case p.err == nil && fieldAt(within) != nil:
+		p.remark(Span{}, "", "in(…) is read as a list of values. For another search, end it with | fields NAME.")
 	case p.err == nil || !list:
 	case strings.Contains(within, " | "):
 		*p = before

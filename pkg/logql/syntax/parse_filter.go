@@ -107,6 +107,9 @@ func (p *parser) parseComparison(name token) (LabelFilter, error) {
 	op, ok := compareOps[opToken.text]
 	if !ok || opToken.kind != tokOp {
 		hint := didYouMean(name.text, stageNames...)
+		if name.text == "stats" || name.text == "top" || name.text == "histogram" {
+			hint = "this pipe follows a search, which has no stages and needs no parser: service:api | top 10 user"
+		}
 		return nil, p.fail(name, "unknown stage "+clip(name.text)+", or a label filter without a comparison", hint)
 	}
 	p.take()

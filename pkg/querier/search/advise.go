@@ -12,6 +12,7 @@ import (
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
 )
@@ -75,9 +76,32 @@ func (a *adviser) advisePart(p part) {
 	if !a.adviseNodes(p.nodes) {
 		return
 	}
+	a.checkSeveralValues(&p.pipes)
 	for i := range p.pipes.Columns {
 		if condition := p.pipes.Columns[i].If; condition != nil {
 			a.adviseNodes(slices.Concat(p.nodes, condition))
+		}
+	}
+}
+
+// checkSeveralValues notes the fields of pipes that have several values in one of the newest lines.
+func (a *adviser) checkSeveralValues(pipes *searchexpr.Pipes) {
+	fields := append(slices.Clone(pipes.By), pipes.Histogram, pipes.SortBy)
+	for i := range pipes.Columns {
+		if c := &pipes.Columns[i]; c.Func != searchexpr.Count {
+			fields = append(fields, c.Field)
+		}
+	}
+	slices.Sort(fields)
+	for _, field := range slices.Compact(fields) {
+		if field == "" || slices.Contains(a.out.missing, field) {
+			continue
+		}
+		lines := a.query(append(typed(a.search, a.search.Nodes), searchexpr.Phrase(field)+":*")...)
+		for _, s := range a.newest(withField(lines, valueLabel, field, syntax.ToValues), sampleLines) {
+			if values, _ := searchexpr.CutQuoted(s.Labels.Get(valueLabel)); len(values) > 1 {
+				a.note("Some lines have several values of %s, and only the first counts.", searchexpr.Quote(field))
+			}
 		}
 	}
 }

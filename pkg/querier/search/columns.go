@@ -46,9 +46,10 @@ func groupLabels(fields []string) (names []string) {
 	return names
 }
 
-// withField adds the stages that give a label the value of a field. The @ of a name may be a mark or a part of the key.
+// withField adds the stages that give a label the value of a field. The @ of a name may be a mark, but a key with the @
+// wins.
 func withField(query *syntax.LogQuery, label, field, convert string, args ...float64) *syntax.LogQuery {
-	for _, name := range slices.Compact([]string{field, strings.TrimPrefix(field, "@")}) {
+	for _, name := range slices.Compact([]string{strings.TrimPrefix(field, "@"), field}) {
 		if name != "" {
 			query = withStages(query, &syntax.Extract{Label: label, Name: name, Convert: convert, Args: args})
 		}

@@ -161,6 +161,10 @@ func TestErrorsOfPipes(t *testing.T) {
 		`a | top b | where b=x b=y §or b=z`, "either AND or OR",
 		`a | top b | where b=§x*`, "whole values",
 		`a | top b | where §count>1s`, "unit",
+		`* | stats max(mixed) as m | where §m>1s`, "different units",
+		`a | top b | sort count §limit 2`, "put a | before limit",
+		`{a="b"} | §status 500`, "label filter without a comparison",
+		`{a="b"} | json | §stats count()`, "follows a search",
 		`id:in(a | fields b§, c)`, "one field",
 		`id:in(a | §table b)`, "fields id",
 		`id:in(a §b)`, "fields id",
@@ -364,7 +368,7 @@ func TestLimitsOfPipes(t *testing.T) {
 	require.Len(t, got.Lines, 2)
 	require.Contains(t, said, "cut after 2 lines")
 	_, _, err = s.piped(s.querier, "n:in(* | limit 3 | fields n)")
-	require.ErrorIs(t, err, completeness.ErrIncomplete)
+	require.ErrorIs(t, err, querier.ErrLimit)
 }
 
 // FuzzPipes requires a result whose columns are valid LogQL, or an error with a position.
@@ -422,4 +426,30 @@ func TestDescription(t *testing.T) {
 	require.Equal(t, "max(took)", d.Figures[0].Text)
 	require.Contains(t, d.Figures[0].LogQL, "unwrap __value_seconds")
 	require.Equal(t, "milliseconds", d.Figures[1].Unit)
+}
+
+func TestNamedRouteSkipsPaths(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 400 {
+		s.add(serviceStream("proxy"), fmt.Sprintf(`"GET /cart/%d HTTP/1.1" 200 6`, i))
+	}
+	s.add(serviceStream("a"), "route=cart")
+	s.add(serviceStream("b"), `"GET /x HTTP/1.1" 200 6 http.route=cart`)
+	s.add(serviceStream("c"), "done", "http_route", "cart")
+	for _, text := range []string{"route:cart", "route:cart*"} {
+		res := s.instant("sum(count_over_time(" + s.translate(text).LogQL + "[1h]))")
+		require.EqualValues(t, 3, res.Value.(engine.Vector)[0].Points[0].V, text)
+		require.Less(t, res.Stats.BytesProcessed, int64(1000), text)
+	}
+}
+
+func TestFieldsWithSeveralValues(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.add(serviceStream("a"), `{"@type":"A","type":"B","items":[{"qty":1},{"qty":50}]}`)
+	const text = "* | stats max(items.qty) as n by @type, type"
+	require.Equal(t, `@type,type,n [["A","B",1]]`, s.cells(text))
+	parsed, err := Parse(text)
+	require.NoError(t, err)
+	parsed.Advise(s.ctx, s.querier, s.interval)
+	require.Equal(t, []string{"Some lines have several values of items.qty, and only the first counts."}, parsed.Notes)
 }

@@ -107,6 +107,10 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 		labelled := *r
 		labelled.lines = lines
 		listed, err := labelled.listLines()
+		if listed.Cut {
+			return nil, querier.LimitError("the search in in(…) can take its values from at most %s (limit "+
+				"max_entries_limit_per_query): lower its limit, or leave it out", english.Plural(r.maxLines, "line"))
+		}
 		for _, line := range listed.Lines {
 			add(labelIn(line, label))
 		}

@@ -82,6 +82,9 @@ func (r *run) applySteps(table *Result) error {
 			})
 		}
 	}
+	if table.Groups > 0 && len(table.Rows) == 0 {
+		r.out.note("No row passes where.")
+	}
 	return nil
 }
 
@@ -112,6 +115,9 @@ func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, err
 	isTime, isSize := c.Bound.Unit == searchexpr.Duration, c.Bound.Unit == searchexpr.Size
 	switch {
 	case c.Bound.Unit == searchexpr.Plain:
+	case unit == "" && slices.Contains(r.out.mixed, field):
+		return nil, syntax.NewError(r.out.search.Text, c.From, "the numbers of this column have different units",
+			"search one service at a time, or compare before the first |")
 	case field == "", isTime && unit == UnitBytes, isSize && scale.Time != 0:
 		return nil, syntax.NewError(r.out.search.Text, c.From, "this column does not have the unit of "+c.Text,
 			"write a bare number")

@@ -31,9 +31,11 @@ type Translation struct {
 	// search is nil if the text was LogQL. selector is the one that the text begins with, if any.
 	search   *searchexpr.Search
 	selector string
-	// lists has what replaces each subsearch, and missing the fields of pipes that no line has.
+	// lists has what replaces each subsearch, missing the fields of pipes that no line has, and mixed the fields
+	// whose numbers have different units.
 	lists   map[*searchexpr.Subsearch]string
 	missing []string
+	mixed   []string
 }
 
 var (

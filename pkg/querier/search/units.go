@@ -81,6 +81,7 @@ func (t *Translation) commonUnit(field string, lines map[string]int) (unit strin
 		mixed, unit = mixed || (len(kinds) > 1 && own != unit), own
 	}
 	if mixed {
+		t.mixed = append(t.mixed, field)
 		t.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
 			"so they may not be comparable. Search one service at a time.",
 			searchexpr.Quote(field), strings.Join(kinds, " and ")))
@@ -116,7 +117,11 @@ func format(v float64, unit string, zone *time.Location) string {
 	case math.IsNaN(v):
 		return "-"
 	case unit == UnitRatio:
-		return rounded(100*v, 3) + "%"
+		digits := 3
+		for v < 1 && digits < 15 && rounded(100*v, digits) == "100" { // Nearly all is not all.
+			digits++
+		}
+		return rounded(100*v, digits) + "%"
 	case unit == UnitTimestamp:
 		return time.UnixMicro(int64(math.Round(v * 1e6))).In(zone).Format("2006-01-02T15:04:05.000Z07:00")
 	case unit == UnitBytes:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"logstore/internal/bytesize"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -48,7 +49,7 @@ func addReasons(sums, more []client.ExplainedReason) []client.ExplainedReason {
 // noteParts writes how the parts were executed.
 func (s *stats) noteParts(io *cli.IO) {
 	for _, p := range s.parts {
-		io.Notef("%s", p.Query)
+		io.Notef("%s", searchexpr.ShortenLists(p.Query))
 		io.Notef("  streams: %d, chunks: %d", p.Streams, p.Chunks)
 		var blocks []string
 		for _, b := range [][2]string{

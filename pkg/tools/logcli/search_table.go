@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -21,6 +22,9 @@ func (p *printer) searchTable(table *search.Result, bars bool) error {
 		p.rowObjects(table)
 	case modeCSV:
 		records := exactCells(table, asText)
+		if len(records) == 2 && slices.Equal(records[1], []string{""}) {
+			records[1][0] = "NaN" // Readers skip an empty line.
+		}
 		if err := csv.NewWriter(p.out).WriteAll(records); err != nil {
 			return err
 		}
