@@ -111,6 +111,8 @@ func namingOf(name string) naming {
 		return naming{role: roleTraceID, rank: guessed}
 	case requestIDName.MatchString(words):
 		return naming{role: roleRequestID}
+	case words == "req id":
+		return naming{role: roleRequestID, rank: guessed}
 	case logline.IsLatencyName([]byte(name)):
 		return naming{role: roleDuration}
 	}

@@ -10,6 +10,8 @@ import (
 const (
 	// minID is the least length of the ID of a trace or a request.
 	minID = 8
+	// minRandomID is a length that no counter of requests reaches.
+	minRandomID = 16
 	// maxSearched is the number of bytes of a line in which an ID is looked for that is no field.
 	maxSearched = 2000
 )
@@ -43,7 +45,11 @@ func IDIn(value string) string {
 }
 
 func (e *Entry) bestID(r role) Field {
-	f := e.best(r, func(f Field) bool { return IDIn(f.Value) != "" })
+	f := e.best(r, func(f Field) bool {
+		// By default, the req.id of pino and the reqId of Fastify are counters, which each process starts anew.
+		mayBeCounter := r == roleRequestID && f.rank%asidePenalty == guessed && len(f.Value) < minRandomID
+		return IDIn(f.Value) != "" && !mayBeCounter
+	})
 	f.Value = IDIn(f.Value)
 	return f
 }
