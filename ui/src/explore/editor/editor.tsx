@@ -27,7 +27,7 @@ export function Editor(props: Props) {
   }, []);
 
   useEffect(() => {
-    if (editor.current) editor.current.write(props.value); else plain.current!.value = props.value;
+    if (editor.current) editor.current.write(props.value); else { plain.current!.value = props.value; props.onChange(props.value); }
   }, [props.value, props.turn]);
 
   useEffect(() => editor.current?.check(), [props.fault]);
