@@ -80,3 +80,13 @@ func TestUIAlertList(t *testing.T) {
 	p.Start()
 	pageTests(t, "alertlist.test.mjs", "UI_URL="+p.URL, "MEND_URL="+alertmanager.URL+"/mend")
 }
+
+// TestUIPipes does everyday tasks by clicks, up to alerts that a real Alertmanager receives.
+func TestUIPipes(t *testing.T) {
+	t.Parallel()
+	alertmanager := testservers.StartAlertmanager(t)
+	p := harness.NewProcess(t, t.TempDir(), "-ruler.evaluation-interval=2s", "-ruler.resend-delay=1s",
+		"-ruler.alertmanager-url="+alertmanager.URL)
+	p.Start()
+	pageTests(t, "pipes.test.mjs", "UI_URL="+p.URL, "ALERTMANAGER_URL="+alertmanager.URL)
+}

@@ -232,11 +232,10 @@ test('a table has counts and percentiles of its groups, and a row filters', asyn
   await shows('.groups tbody tr', want.slice(0, 1));
 });
 
-test('access logs show which address sends most, and a table that is cut ranks all groups', async () => {
-  await open(page, find('service:nginx', { from, to }));
+test('the table in a link of 0.11.0 shows which address sends most, and ranks all groups if it is cut', async () => {
+  await open(page, find('service:nginx', { from, to, tab: 'table', by: 'client' }));
   const good = requests.filter(({ status }) => status < 500).length;
   await shows('.lvl', [`error${requests.length - good}`, `1xx–4xx${count(good)}`]);
-  await (await unfold('client')).getByRole('button', { name: 'Table' }).click();
   const clients = groups(requests, ({ client }) => client);
   await page.getByText(`Showing 200 of ${clients.length} groups: those with the highest count.`).waitFor();
   await shows('.groups tbody tr', ['203.0.113.7 300']);
@@ -255,7 +254,7 @@ test('access logs show which address sends most, and a table that is cut ranks a
   assert.equal(typed(), `service:nginx client:${rows.at(-1).name}`);
 });
 
-test('a search stays in the bar, and its lines are sorted and grouped', async () => {
+test('a link of 0.11.0 sorts the lines of a search, and a table adds pipes', async () => {
   const search = 'tags:gift took>1s ORDER';
   const found = orders.filter(({ n, tags, ms }) => n % 10 !== 9 && tags.includes('gift') && ms > 1000);
   await open(page, find(search, { from, to, top: 'size' }));
@@ -267,7 +266,7 @@ test('a search stays in the bar, and its lines are sorted and grouped', async ()
   await page.getByRole('button', { name: 'Remove the grouping by err.type' }).waitFor();
   await page.getByLabel('Group by').selectOption('zone');
   await shows('.groups tbody tr', [`(none) zone-0 ${found.length - 1}`, 'UpstreamError zone-0 1']);
-  assert.equal(typed(), search);
+  assert.equal(typed(), `${search} | stats count() by err.type, zone | sort count() desc`);
   await page.locator('.groups tbody tr').first().click();
   await summary(found.length - 1);
   assert.ok(typed().startsWith(`${search} `), typed());

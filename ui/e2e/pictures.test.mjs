@@ -48,6 +48,14 @@ test('a trace', async () => {
   await take('pictures/trace.png', 720);
 });
 
+test('a table', async () => {
+  const search = 'service:nginx | stats count(), share(level>=error), p95(duration) by route | sort count() desc';
+  await open(page, find(search, { from: 'now-1h' }));
+  await page.locator('.groups tbody tr').first().waitFor();
+  await page.locator('.fh[title="duration"]').waitFor();
+  await take('pictures/table.png', 640);
+});
+
 test('an alert', async () => {
   await open(page, find('service:nginx status:5xx', { from: 'now-6h' }));
   await page.locator('.row').first().waitFor();

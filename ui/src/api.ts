@@ -94,10 +94,14 @@ async function errorOf(res: Response): Promise<LokiError> {
   return new LokiError(res.status, plainly(message));
 }
 
+// A proxy such as nginx refuses an address of 8 kB, so a longer question goes into the body.
+const longestAddress = 6000;
+
 export async function request(path: string, params: Params = {}, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers);
   if (tenant.get()) headers.set('X-Scope-OrgID', tenant.get());
-  const res = await fetch(url(path, params), { ...init, headers, redirect: 'manual' }).catch((e) => {
+  const address = url(path, params), form = !init.method && address.length > longestAddress && { method: 'POST', body: new URLSearchParams(address.split('?')[1]) };
+  const res = await fetch(form ? url(path) : address, { ...init, ...form, headers, redirect: 'manual' }).catch((e) => {
     throw init.signal?.aborted ? e : new Error('Cannot reach the store.');
   });
   if (!res.ok) {
@@ -161,18 +165,32 @@ export function flatten(streams: { stream: Labels; values: [string, string, Entr
 
 // Translation is what the store makes of a search: its LogQL, what it assumed, corrected searches, and the top-level
 // terms, which all must match.
-export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[]; highlights?: string[]; focus?: string[] }
+export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[]; highlights?: string[]; focus?: string[]; pipes?: Pipes }
+
+// Pipes are those of a search, taken apart; see Description in pkg/querier/search. Their LogQL has a window of 5m.
+export interface Pipes {
+  text: string; groups: Column[]; figures: Figure[]; count?: string; steps: { text: string; columns: string[]; descending?: boolean }[];
+  histogram?: string; sort_by?: string; descending?: boolean; limit?: number;
+}
+export interface Column { name: string; unit: string; logql?: string; label?: string }
+export interface Figure extends Column { logql: string; text: string; field?: string }
 
 // translate asks for the LogQL of a search. LogQL comes back unchanged.
 export const translate = (q: string, start: number, end: number, signal?: AbortSignal, lookups = false) =>
-  json<Translation>('/logstore/api/v1/search', { q, start: ns(start), end: ns(end), lookups: String(lookups) }, signal, 'Source=ui');
+  json<Translation>('/logstore/api/v1/search', { q, start: ns(start), end: ns(end), lookups: String(lookups), pipes: 'true' }, signal, 'Source=ui');
 
-// searchTable has the store sort lines.
-export async function searchTable(params: Params, { start, end }: { start: number; end: number }, signal: AbortSignal): Promise<{ entries: Entry[]; warnings: string[] }> {
-  const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end) }, { signal, headers: lineHeaders('Source=ui') });
+export interface Times { start: number; end: number }
+export type Cell = string | number | null;
+
+// Table is the result of pipes: columns and rows, or entries. groups counts the rows before where and limit.
+export interface Table { columns: Column[]; rows: Cell[][]; groups: number; entries: Entry[]; cut: boolean; notes: string[]; warnings: string[] }
+
+// searchTable runs a search with its pipes, or has the store sort the lines of LogQL.
+export async function searchTable(params: Params, { start, end }: Times, signal?: AbortSignal, tags = 'Source=ui'): Promise<Table> {
+  const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end), lookups: 'false' }, { signal, headers: lineHeaders(tags) });
   const { lines = [], ...found } = await res.json();
   const entries = (lines as Parameters<typeof flatten>[0]).flatMap((line) => flatten([line], true));
-  return { warnings: [], ...found, entries: entries.map((entry, i) => ({ ...entry, id: `${entry.ts}#${i}` })) };
+  return { columns: [], rows: [], groups: 0, warnings: [], ...found, entries: entries.map((entry, i) => ({ ...entry, id: `${entry.ts}#${i}` })) };
 }
 
 interface Listing { data?: string[] }

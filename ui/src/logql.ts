@@ -86,3 +86,14 @@ export function firstError(text: string): { from: number; to: number } | null {
 
 // escapeRegExp writes a text as a regular expression that matches just this text.
 export const escapeRegExp = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+const ranges = /"(?:[^"\\]|\\.)*"|`[^`]*`|\[(\d\w*)\]/g;
+
+// windowOf returns the range that a query aggregates, or '' if it has none or several different ones.
+export function windowOf(query: string): string {
+  const all = new Set([...query.matchAll(ranges)].flatMap(([, range]) => range ?? []));
+  return all.size === 1 ? [...all][0] : '';
+}
+
+export const withWindow = (query: string, window: string) =>
+  query.replace(ranges, (text, range) => (range ? `[${window}]` : text));

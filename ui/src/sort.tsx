@@ -4,6 +4,8 @@ import { amend, param } from './url';
 export interface Sort<Column extends string> {
   by: Column;
   down: boolean;
+  // set changes an order that does not stand in the parameter sort.
+  set?: (by: string, down: boolean) => void;
 }
 
 // sortOf reads the parameter sort: a column, behind a minus if the order is descending. The usual order applies if the
@@ -26,11 +28,11 @@ interface Props {
 }
 
 // SortHead is the head of a column. A click sorts by the column, and the next click reverses the order.
-export function SortHead({ sort: { by, down }, column, children, ...attributes }: Props) {
+export function SortHead({ sort: { by, down, set = setSort }, column, children, ...attributes }: Props) {
   const nextDown = by === column ? !down : attributes.class.split(' ').includes('num');
   return (
     <th {...attributes} aria-sort={by !== column ? 'none' : down ? 'descending' : 'ascending'}>
-      <button type="button" onClick={() => setSort(column, nextDown)}>
+      <button type="button" onClick={() => set(column, nextDown)}>
         {children}
       </button>
     </th>

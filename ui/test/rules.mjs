@@ -5,7 +5,8 @@ import { source } from '../e2e/source.mjs';
 
 const { proposeName } = await source('saved/rulename.ts');
 const { asTyped, defaultSummary, groupsOf, withGroups } = await source('saved/rule.ts');
-const { describe, fromStored, proposeThreshold, toStored, thresholdUnit, withWindow } = await source('saved/rule.ts');
+const { describe, fromStored, proposeThreshold, toStored, thresholdUnit } = await source('saved/rule.ts');
+const { withWindow } = await source('logql.ts');
 const { asSearch, withTypedSearches } = await source('search/refine.ts');
 const count = (log) => `sum(count_over_time(${log} [5m]))`;
 const p95 = 'quantile_over_time(0.95, {service_name="orders"} | json | unwrap duration_ms | __error__="" [5m]) by ()';
@@ -102,8 +103,13 @@ test('the summary of an alert says where, and what was expected', () => {
   const summary = (rule) => defaultSummary({ name: 'A', query, when: 'above', threshold: 0, ...rule });
   assert.equal(summary(), 'A in {{ $labels.app }}: expected no lines in 5m, found {{ $value }}');
   assert.match(summary({ threshold: 1 }), /expected at most 1 line in 5m,/);
-  assert.equal(summary({ query: p95, threshold: 200 }), 'A: expected at most 200 ms over 5m, found {{ $value }}');
+  assert.equal(
+    summary({ query: p95, threshold: 200 }),
+    'A: expected at most 200 ms over 5m, found {{ printf "%.1f" $value }} ms',
+  );
   assert.equal(summary({ when: 'none' }), 'A: no lines in 5m');
   const old = fromStored({ alert: 'A', expr: `${query} > 3`, annotations: { summary: 'A: {{ $value }}, above 3' } });
   assert.equal(old.summary, undefined, 'the default of an earlier release follows the threshold');
+  const annotations = { summary: 'A: expected at most 200 ms over 5m, found {{ $value }}' };
+  assert.equal(fromStored({ alert: 'A', expr: `${p95} > 200`, annotations }).summary, undefined);
 });

@@ -49,7 +49,7 @@ test('a second alert gets a name of its own, and replaces another one only if as
   await save('Save rule');
   await newAlert(failed);
   await form.locator('textarea').fill('service:orders status:5xx');
-  await field('Window').selectOption('15m');
+  await field('Window').fill('15m');
   await form.getByText('Threshold (lines in 15m)').waitFor();
   await threshold.fill('7');
   await save('Save rule');

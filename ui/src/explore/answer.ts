@@ -1,7 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { translate, LokiError, queryRange, type QueryParams } from '../api';
-import { isMetric, logPart } from '../logql';
-import { levelsOf, logqlOf, searchOf, withLevels, type Search } from '../search/refine';
+import { translate, LokiError, queryRange, searchTable, type Figure, type QueryParams, type Times } from '../api';
+import { isMetric, logPart, withWindow } from '../logql';
+import { chartable, chosen, isTable, loadChart } from '../search/pipes';
+import { isPipe, levelsOf, logqlOf, searchOf, withLevels, type Search } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { remember } from '../store';
 import { exactRange, niceStep, resolveRange } from '../time';
@@ -23,12 +24,12 @@ export interface Fault { message: string; query: string }
 // useAnswer runs what the address asks for, and for lines also the counts of the histogram. beat changes when the same is to be asked
 // once more. A search is translated anew each time, since its fields depend on the time range. A place that the user returns to shows
 // what it showed before.
-export function useAnswer({ query, range, limit, direction, turn, trace, marked }: Asked, beat: number, here: Visit) {
+export function useAnswer({ query, range, limit, direction, turn, trace, marked, tab, column }: Asked, beat: number, here: Visit) {
   const [shown, setShown] = useState<Shown | null>(null);
   // The translation comes before the lines.
   const [search, setSearch] = useState<Search | null>(null);
   const [, setCounted] = useState(0);
-  const request = JSON.stringify([query, range.from, range.to, limit, direction, turn, trace, marked]), lastBeat = useRef(beat);
+  const request = JSON.stringify([query, range.from, range.to, limit, direction, turn, trace, marked, tab === 'chart' && column]), lastBeat = useRef(beat);
   const [fault, setFault] = useState<Fault | null>(null);
   const setError = (message: string) => setFault(message ? { message, query } : null);
   const [run, setRun] = useState<Run | null>(null);
@@ -64,8 +65,10 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked 
       setRun({ ...running, query: q });
       const base = { tag, request, typed: query, search, asked, query: q, start, end, step, limit, direction, trace: metric ? '' : trace, counts: { running: false } };
       const params = { query: q, start, end, limit: metric ? undefined : limit, direction, step: metric ? `${step / 1e3}` : undefined };
-      const answer = base.trace ? loadTrace(params, trace, marked, tags, signal) : loadAnswer(params, marked, tags, signal);
-      if (!metric && !trace) count(base, signal);
+      const drawn = tab === 'chart' && chosen(chartable(search?.pipes), column);
+      const answer = drawn ? loadColumn(search!, drawn, resolveRange(range), tags, signal) : search?.pipes ? loadPiped(search, base, tags, signal)
+        : base.trace ? loadTrace(params, trace, marked, tags, signal) : loadAnswer(params, marked, tags, signal);
+      if (!metric && !trace && !drawn) count(base, signal);
       setShown({ ...base, skipped: false, ...await answer, took: Date.now() - since });
       remember(query);
       setRun(null);
@@ -73,7 +76,7 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked 
       // The notes need lookups, so they follow the lines.
       const { notes, suggestions } = await translate(query, start, end, signal, true).catch(() => search);
       signal.throwIfAborted();
-      Object.assign(search, { notes, suggestions });
+      Object.assign(search, { notes: [...new Set([...search.notes, ...notes])], suggestions });
       setCounted((n) => n + 1);
     };
     load().catch((e) => { if (signal.aborted) return; setError(e.message ?? String(e)); setRun(null); });
@@ -86,7 +89,7 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked 
     if (!log) { tell({ bars: null }); return; }
     tell({ running: true });
     // The legend has all levels, also those that its own filter hides.
-    const all = search?.terms.some(levelsOf) ? logqlOf(withLevels(search.terms, []), start, end, signal) : Promise.resolve(search ? log : allLevels(log));
+    const all = search?.terms.some(levelsOf) ? logqlOf(withLevels(search.terms.filter((term) => !isPipe(term)), []), start, end, signal) : Promise.resolve(search ? log : allLevels(log));
     all.then((lines) => loadBars(lines, start, end, step, `Source=logvolhist,${tag}`, signal, (bars) => tell({ bars }))).then(
       (bars) => tell({ bars, running: false }),
       (e) => tell({ bars: counts.bars ?? null, ...(!signal.aborted && { error: e.message, running: false }) }),
@@ -100,6 +103,24 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked 
     setShown((now) => (now === shown ? { ...shown, ...next } : now));
   };
   return { shown, search, bars: shown?.answer.kind === 'logs' ? shown.counts.bars : null, fault, setError, run, more };
+}
+
+// loadPiped runs the pipes of a search, and gives the search the notes on their result.
+async function loadPiped(search: Search, asked: Times & { direction: string }, tags: string, signal: AbortSignal) {
+  const limit = isTable(search.pipes) ? 200 : search.pipes!.limit ?? 100;
+  const table = await searchTable({ q: search.text, limit, direction: asked.direction }, asked, signal, tags);
+  search.notes = table.notes;
+  return { table, left: false, answer: { kind: 'logs' as const, entries: table.entries, warnings: table.warnings, series: [], stats: {} } };
+}
+
+async function loadColumn(search: Search, column: Figure, { start, end }: Times, tags: string, signal: AbortSignal) {
+  const step = niceStep(end - start, 240);
+  const [found, warnings] = await loadChart(search, column, { start, end }, signal, async (logql) => {
+    const query = withWindow(logql, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
+    return { asked: withWindow(logql, '$__step'), query, answer: await queryRange({ query, start, end, step: `${step / 1e3}` }, tags, signal) };
+  });
+  found.answer.warnings = [...new Set([...found.answer.warnings, ...warnings])];
+  return { ...found, column, start, end, step, left: false };
 }
 
 // loadAnswer runs a query. If the marked line is beyond the limit, the answer has the lines around it instead of the first ones.

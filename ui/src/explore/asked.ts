@@ -11,6 +11,8 @@ export interface Asked {
   limit: number;
   direction: Direction;
   tab: string;
+  // column is the one that the chart of a search draws.
+  column: string;
   // versus is the time that is drawn over this one; trace is an identifier whose lines stand on one time axis.
   versus: '' | 'before' | 'yesterday';
   trace: string;
@@ -43,7 +45,7 @@ export function askedBy({ params }: Place): Asked {
   return {
     query: get('as', '') === 'search' ? asSearch(get('q', '')) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
     direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
-    versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''),
+    versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''), column: get('column', ''),
     hash: get('hash', ''), around: instant('at') && get('around', ''), at: instant('at'), columns: params.get('cols') ? get('cols', '').split(',') : null,
   };
 }
@@ -55,6 +57,6 @@ export function ask(a: Asked, replace = false) {
   const said = (name: keyof typeof usual) => (a[name] === usual[name] ? '' : String(a[name]));
   go('explore', {
     q: a.query, from: a.range.from, to: a.range.to, limit: said('limit'), dir: said('direction'), tab: said('tab'), line: a.marked, run: said('turn'), vs: said('versus'), trace: a.trace,
-    hash: a.marked && a.hash, around: a.around, at: a.around && a.at, cols: a.columns?.join(',') ?? '', ...view(),
+    hash: a.marked && a.hash, around: a.around, at: a.around && a.at, cols: a.columns?.join(',') ?? '', column: a.tab === 'chart' ? a.column : '', ...view(),
   }, replace);
 }

@@ -9,7 +9,7 @@ import { Notice } from '../parts';
 import { copy } from '../saved/copy';
 import { rowsOf, rowsParam } from '../saved/view';
 import { Chips } from '../search/chips';
-import { withTerm } from '../search/refine';
+import { hasSubsearch, needsRange, withPipes, withTerm } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { phrase, termOf } from '../search/write';
 import { loadSettings, saveSettings, type Settings } from '../store';
@@ -38,6 +38,7 @@ import { previews } from './editor/previews';
 import { Progress } from './progress';
 import { QueryBar, refreshSeconds } from './editor/querybar';
 import { Results } from './results';
+import { showLargest } from './table/address';
 import { idsIn, traceQuery } from './trace/query';
 import { Welcome } from './welcome';
 import './explore.css';
@@ -84,7 +85,13 @@ export function Explore({ place }: { place: Place }) {
     if (asked.tab === 'stats') setPanel('stats');
     if (asked.tab === 'history') setRecent(true);
   }, [place.visit]);
-  useEffect(() => { if (tailed && translated?.text === tailed) { live.start(translated.logql); setTailed(''); } }, [tailed, translated]);
+  useEffect(() => {
+    if (!tailed || translated?.text !== tailed) return;
+    // A tail has no end, so it follows the lines before the pipes.
+    const lines = translated.pipes ? withPipes(translated.terms) : '';
+    setTailed(lines);
+    if (lines) to({ query: lines }, true); else if (hasSubsearch(translated.logql)) setError(needsRange); else live.start(translated.logql);
+  }, [tailed, translated]);
   // In a narrow window the fields would cover the lines.
   useEffect(() => {
     const room = matchMedia('(min-width: 1101px)'), on = () => setSide(room.matches || askedBy(currentPlace()).tab === 'fields');
@@ -131,6 +138,8 @@ export function Explore({ place }: { place: Place }) {
   const acts: Acts = {
     query: shownQuery, apply: (turn) => show(turn(shownQuery)), follow: (id) => show(phrase(id)), columns: settings.columns, column,
     filter: (op, by, prepare = (q) => q) => show(terms ? withTerm(terms, ...[by].flat().map((one) => termOf(op, one))) : [by].flat().reduce<string>((q, one) => filtered(q, op, one), prepare(shownQuery))),
+    terms: search?.terms, pipe: (pipes, tab = 'lines', own = terms!) => run(withPipes(own, pipes), { tab, column: '' }),
+    sortBy: (id, name) => (search ? acts.pipe(`sort ${name} desc`) : showLargest(id)),
     adds: (op, by) => (terms ? termOf(op, by) : stage(shownQuery, op, by)),
   };
   const say = (what: string) => { setCopied(what); setTimeout(() => setCopied(''), 4000); };
@@ -143,7 +152,7 @@ export function Explore({ place }: { place: Place }) {
       if (innerWidth <= 760) setOpen(null);
     },
     link: (entry) => {
-      const link = linkTo(lineParams(context ? asked.around : search?.text ?? shownQuery, entry, settings.columns), features?.tenant);
+      const link = linkTo(lineParams(context ? asked.around : search?.pipes ? withPipes(search.terms) : search?.text ?? shownQuery, entry, settings.columns), features?.tenant);
       copy(link).then((done) => say(done ? 'Link copied' : link));
     },
     trace: (entry, ids) => {
@@ -175,12 +184,14 @@ export function Explore({ place }: { place: Place }) {
   const stale = !!shown && (!!fault || shown.typed !== query), metric = shown?.answer.kind === 'series' && !live.state && !context;
   // A range that is too long fails every request, and one message is enough.
   const tooLong = !!longestRange(fault?.message);
+  // Only its table has the bounds of a histogram, and with them its LogQL.
+  const columns = search?.pipes?.histogram && shown?.search === search ? shown.table!.columns : search?.pipes?.figures ?? [];
   const preview = useMemo(previews, []);
   return (
     <main class="logs" {...preview}>
       <h1 class="unseen">Search logs</h1>
-      <QueryBar asked={asked} logql={!isSearch(query) ? query : translated?.text === query ? translated.logql : ''} fault={fault} blank={blank} live={live} every={every} refresh={(seconds) => amend({ every: String(seconds || '') })} recent={recent} setRecent={setRecent} typed={typed} run={run} startLive={startLive} help={() => setPanel(panel === 'help' ? '' : 'help')} helps={panel === 'help'} settings={settings} />
-      {search && !tooLong && <Chips search={search} suggests={!!list.length} run={run} />}
+      <QueryBar asked={asked} piped={search?.pipes && search.text === query ? { search, columns } : undefined} logql={!isSearch(query) ? query : translated?.text === query ? translated.logql : ''} fault={fault} blank={blank} live={live} every={every} refresh={(seconds) => amend({ every: String(seconds || '') })} recent={recent} setRecent={setRecent} typed={typed} run={run} startLive={startLive} help={() => setPanel(panel === 'help' ? '' : 'help')} helps={panel === 'help'} settings={settings} />
+      {search && !tooLong && <Chips search={search} columns={columns} suggests={!!(list.length || shown?.table?.groups || shown?.answer.series.length)} run={run} />}
       {running && <Progress key={running.tag} run={running} />}
       {fault && <FaultNotice fault={fault} range={range} run={run} />}
       {shown?.answer.warnings.map((w) => <Notice kind="odd" key={w} label="Retry" act={() => setBeat(beat + 1)}>{w}</Notice>)}

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Entry } from '../api';
 import type { Compared } from '../changed/open';
 import { Icon } from '../icons/icon';
@@ -9,6 +9,8 @@ import { later } from '../later';
 import { Notice } from '../parts';
 import { copy } from '../saved/copy';
 import { grafanaPanel } from '../saved/export';
+import { isTable } from '../search/pipes';
+import { withPipes } from '../search/refine';
 import type { Settings } from '../store';
 import { count, seconds } from '../units';
 import type { Shown } from './shown';
@@ -17,8 +19,9 @@ import { hasServerErrors, sum, totals, type Bar } from './charts/bars';
 import { useBefore, versusText } from './charts/compare';
 import { Histogram } from './charts/histogram';
 import { rise } from './charts/rise';
+import { download } from './lines/download';
 import type { Download } from './lines/downloadall';
-import { isNumber } from './fields/catalogue';
+import { isNumber, pipeName } from './fields/catalogue';
 import type { Acts } from './fields/choices';
 import { FieldPick, useFields } from './fields/fieldpick';
 import { legendOf, turned } from './fields/levels';
@@ -28,7 +31,8 @@ import { Patterns, patternsText, usePatterns } from './patterns';
 import { Pick } from './pick';
 import { Save } from './lines/tools';
 import { showLargest, view } from './table/address';
-import { Sorted } from './table/sorted';
+import { Sorted, SortedList } from './table/sorted';
+import { wholeRequests } from './trace/requests';
 
 interface Props {
   asked: Asked; shown: Shown; stale: boolean; bars: Bar[] | null | undefined; more: () => Promise<void>; settings: Settings; change: (s: Partial<Settings>) => void;
@@ -39,6 +43,7 @@ interface Props {
 
 // The code for tables, empty results, charts and comparisons comes with the first one.
 const Table = later(() => import('./table/table').then((m) => m.Table));
+const PipedTable = later(() => import('./table/table').then((m) => m.PipedTable));
 const Empty = later(() => import('./empty').then((m) => m.Empty));
 const Metric = later(() => import('./charts/metric').then((m) => m.Metric));
 const ChangedTab = later(() => import('../changed/changed').then((m) => m.ChangedTab));
@@ -54,15 +59,16 @@ const limits = [100, 500, 1000, 5000];
 
 // Results shows the answer of a query: lines with their histogram, or a chart.
 export function Results(props: Props) {
-  const { asked, shown, stale, bars, to, run, settings, change } = props;
+  const { asked, shown, stale, bars, to, run, settings, change, acts } = props, { search, table } = shown, pipes = search?.pipes;
   const { tab, versus, limit, direction, marked } = asked;
   const was = useBefore(shown, versus), patterns = usePatterns(shown, tab === 'patterns' && !props.compared && shown.answer.kind === 'logs' ? logPart(shown.asked) ?? shown.asked : '');
-  const log = logPart(shown.asked) ?? shown.asked, catalogue = useFields(log, shown);
+  const log = search?.logql ?? logPart(shown.asked) ?? shown.asked, catalogue = useFields(log, shown), fields = [...(search && catalogue.parts) || [], ...catalogue.fields];
+  const requests = useMemo(() => wholeRequests(shown), [shown]);
   const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: inAddress(start), to: inAddress(end) }, marked: '' }); };
   const compare = <Compare versus={versus} {...shown} to={to} />;
   const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
   if (shown.answer.kind === 'series') {
-    return shown.answer.series.length ? <Metric shown={shown} fields={catalogue.fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, ''))} />
+    return shown.answer.series.length ? <Metric shown={shown} fields={fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes?.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query } : f))))} />
       : empty;
   }
   const { entries } = shown.answer, { kept, adds, only } = legendOf(shown, hasServerErrors(bars)), all = bars ? totals(bars) : {};
@@ -71,9 +77,13 @@ export function Results(props: Props) {
     const there = levels.filter((l) => all[l] || kept?.includes(l));
     run(only(turned(kept, there, level, single)));
   };
-  const tabs = [['lines', 'Lines'], ['table', 'Table'], ['patterns', 'Patterns'], ['changed', 'What changed?']] as const, current = props.compared ? 'changed' : tab === 'patterns' || tab === 'table' ? tab : 'lines';
+  const tabs = [['lines', 'Lines'], ['table', 'Table'], ['patterns', 'Patterns'], ['changed', 'What changed?']] as const, current = props.compared ? 'changed' : tab === 'patterns' ? tab : (pipes ? isTable(pipes) : tab === 'table') ? 'table' : 'lines';
+  // The table of a search is its pipes. That of LogQL, and of a search in an older link, stands in the address.
+  const choose = (t: string) => (t === 'changed' ? compareTimes() : search && t === 'table' && !isTable(pipes) && !view().by ? acts.pipe('stats count()')
+    : pipes && t !== 'patterns' && isTable(pipes) !== (t === 'table') ? acts.pipe('', t) : to({ tab: pipes && t === 'table' ? 'lines' : t }, !props.compared));
   // A marked line stands among the lines of its time.
-  const top = marked ? '' : view().top, numbers = catalogue.fields.filter(isNumber), sorted = numbers.find((f) => f.id === top);
+  const top = pipes ? pipes.sort_by ?? '' : marked ? '' : view().top, numbers = fields.filter(isNumber), sorted = numbers.find((f) => f.id === top), lowest = pipes && !pipes.descending;
+  const byTime = () => { if (view().top) showLargest(''); if (pipes) acts.pipe(''); };
   // Without a rise of errors, the whole time is compared with the time before it.
   const compareTimes = () => { const { start, end } = (bars && rise(bars)) ?? shown; if (!props.compared) props.changed(start, end); };
   const newest = direction === 'backward' ? 'newest' : 'oldest';
@@ -83,26 +93,29 @@ export function Results(props: Props) {
       {bars?.length && (total || was.bars || kept) ? <Histogram bars={bars} was={was.bars} kept={kept} adds={adds} pick={pick} zoom={zoom} changed={props.changed} compared={props.compared} compare={compare} /> : bars === undefined && <Counting />}
       {shown.counts.error && <Notice kind="odd">{bars ? 'The requests in access logs' : 'The lines'} could not be counted: {shown.counts.error}</Notice>}
       <div class="tools views">
-        <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => (t === 'changed' ? compareTimes() : to({ tab: t }, !props.compared))}>{text}</button>)}</div>
+        <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => choose(t)}>{text}</button>)}</div>
         <button class="b quiet narrow" onClick={props.fields}><Icon name="list-filter" />Fields</button>
         <span class="grow" />
-        {stale ? <span class="quiet summary">Results of the previous query</span> : current === 'changed' || current === 'table' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : top ? <span class="quiet summary">{bars && `${count(total)} ${total === 1 ? 'line' : 'lines'}`}</span> : <button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{summary(shown, total)}</button>}
+        {stale ? <span class="quiet summary">Results of the previous query</span> : current === 'changed' || current === 'table' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : top || pipes ? <span class="quiet summary">{bars && `${top ? '' : `${count(entries.length)} of `}${count(total)} ${total === 1 ? 'line' : 'lines'}`}</span> : <button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{summary(shown, total)}</button>}
         {current === 'lines' && (
           <span class="opts">
+            {requests && <button class="b quiet" aria-label="Whole requests" title="Show the lines of all services that have a request ID or trace ID of these lines" data-adds={`→ ${requests}`} onClick={() => run(requests)}><Icon name="waypoints" /><span class="spare">Whole requests</span></button>}
             {!top && <button class="b quiet" title="Reverse the order" onClick={() => to({ direction: direction === 'backward' ? 'forward' : 'backward' })}>{direction === 'backward' ? 'Newest first' : 'Oldest first'}</button>}
-            {(top || numbers.length > 0) && <FieldPick icon="arrow-down-wide-narrow" label="Sort by" text={top && `Highest ${sorted?.title ?? top} first`} fields={numbers} none="Time" pick={(f) => showLargest(f?.id ?? '')} />}
+            {(top || numbers.length > 0) && <FieldPick icon="arrow-down-wide-narrow" label="Sort by" text={top && `${lowest ? 'Lowest' : 'Highest'} ${sorted?.title ?? top} first`} fields={numbers} none="Time" pick={(f) => (f ? acts.sortBy(f.id, pipeName(f)) : byTime())} />}
             <button class="b quiet" title="Wrap long lines" aria-pressed={settings.wrap} onClick={() => change({ wrap: !settings.wrap })}><Icon name="text-wrap" /><span class="spare">Wrap</span></button>
-            <Save what={`all ${total ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />
+            {pipes?.limit ? <Save what="these lines" save={(form) => download(form, entries, settings.columns)} /> : <Save what={`all ${total ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />}
           </span>
         )}
       </div>
       {current === 'lines' && shown.skipped && <Notice kind="odd" act={() => to({ marked: '' })} label={`Show the ${newest}`}>Showing the lines around the marked line, not the {newest} lines of the time range.</Notice>}
       {current === 'lines' && lost && <Notice kind="odd">The linked line is not in the results. It may have been deleted, or it may belong to another tenant.</Notice>}
-      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} typed={props.compared.query === shown.asked ? shown.typed : props.compared.query} /> : !entries.length ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
+      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} typed={props.compared.query === shown.asked ? (pipes ? withPipes(search.terms) : shown.typed) : props.compared.query} /> : !(entries.length || table?.groups || (table && total)) ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
+        : isTable(pipes) ? <PipedTable shown={shown} stale={stale} fields={fields} run={run} />
+        : pipes && top ? <SortedList {...props} log={log} entries={entries} field={{ name: top, title: top }} cut={table!.cut || entries.length === pipes.limit} end={lowest ? 'lowest' : 'highest'} sortBy={acts.sortBy} />
         : (current === 'table' || top) && !catalogue.data ? (catalogue.error ? <Notice kind="bad">The fields could not be loaded: {catalogue.error}</Notice> : <Waiting rows={12} />)
         : current === 'table' ? <Table log={log} scope={shown} fields={catalogue.fields} acts={props.acts} />
         : top ? (sorted ? <Sorted key={top} {...props} log={log} scope={shown} field={sorted} /> : <Notice kind="odd" label="Sort by time" act={() => showLargest('')}>These lines have no numeric field {top}.</Notice>)
-        : <LogList query={shown.asked} entries={entries} settings={settings} change={change} marked={marked} open={props.open} show={props.show} foot={shown.left && <More {...props} total={total} limit={limit} />} />}
+        : <LogList query={shown.asked} entries={entries} settings={settings} change={change} marked={marked} open={props.open} show={props.show} sortBy={acts.sortBy} foot={shown.left && <More {...props} total={total} limit={limit} />} />}
     </>
   );
 }

@@ -1,5 +1,5 @@
 // What the page for queries has on the screen. A visit keeps it, so this module must not import the address.
-import type { Direction, QueryAnswer } from '../api';
+import type { Direction, Figure, QueryAnswer, Table } from '../api';
 import type { Search } from '../search/refine';
 import type { Bar } from './charts/bars';
 
@@ -20,6 +20,9 @@ export interface Shown {
   direction: Direction;
   trace: string;
   answer: QueryAnswer;
+  // table is the result of a search with pipes, unless the answer is the chart of its column.
+  table?: Table;
+  column?: Figure;
   took: number;
   // left says that there are more lines behind those of the answer, and skipped that there are more before them.
   left: boolean;

@@ -1,10 +1,13 @@
-// The chart of a saved metric query on the first page. Its code is loaded only if there is such a query.
+// The chart of a saved metric query or search on the first page. Its code is loaded only if there is such a query.
 import { useState } from 'preact/hooks';
 import type { Series } from '../api';
 import { Chart, colorOf, labelsOf, seriesName } from '../explore/charts/chart';
-import { countsLines, unitOf, written } from '../explore/charts/measure';
+import { countsLines, type Unit, unitOf, written } from '../explore/charts/measure';
 import { filled } from '../explore/charts/metric';
+import { withWindow } from '../logql';
 import { placeOf, type Saved } from '../saved/saved';
+import { chosen, loadChart } from '../search/pipes';
+import { searchOf } from '../search/refine';
 import type { Range } from '../time';
 import { useRefresh } from './refresh';
 import { asker, askSteps, type Steps, stepsOf } from './steps';
@@ -22,23 +25,26 @@ export interface PanelProps {
 
 export function Panel({ saved, range, turn, zoom }: PanelProps) {
   const { name, query } = saved;
-  const [shown, setShown] = useState<{ series: Series[]; steps: Steps; warnings: string[] }>();
+  const [shown, setShown] = useState<{ series: Series[]; unit: Unit; steps: Steps; warnings: string[] }>();
   const { error } = useRefresh(range, [query, turn], () => async (signal) => {
     const all = stepsOf(range);
     const { start, step, elapsed } = all;
     // The step that has not ended yet would draw a count that falls.
     const steps = { ...all, end: start + Math.max(1, Math.floor(elapsed / step)) * step };
     const warnings = new Set<string>();
-    const found = await askSteps(
-      asker(signal, warnings),
-      query.replace(/\$__(step|auto|interval)/g, `${step}ms`),
-      steps,
-    );
-    const series = countsLines(query) ? filled(found, start + step, steps.end, step) : found;
-    setShown({ series, steps: all, warnings: [...warnings] });
+    const load = async (logql: string) => {
+      const found = await askSteps(asker(signal, warnings), logql, steps);
+      return { series: countsLines(logql) ? filled(found, start + step, steps.end, step) : found, unit: unitOf(logql) };
+    };
+    const search = await searchOf(query, start, steps.end, signal);
+    const column = chosen(search?.pipes?.figures ?? [], saved.view?.column);
+    const [found, more] = column
+      ? await loadChart(search!, column, steps, signal, (logql) => load(withWindow(logql, `${step}ms`)))
+      : [await load(query.replace(/\$__(step|auto|interval)/g, `${step}ms`)), []];
+    setShown({ ...found, steps: all, warnings: [...new Set([...warnings, ...more])] });
   });
   const series = shown?.series ?? [];
-  const unit = unitOf(query);
+  const unit = shown?.unit ?? '';
   const names = labelsOf(series);
   const color = colorOf(series);
   const legend = series.map((s, i) => ({ s, i, last: Number(s.values.at(-1)?.[1]) })).sort((a, b) => b.last - a.last);

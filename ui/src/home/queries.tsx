@@ -20,7 +20,9 @@ const mostCharts = 9;
 // Charts draws the saved metric queries, those of the team first, in the time range of the page.
 export function Charts(props: Omit<PanelProps, 'saved'>) {
   const [most, setMost] = useState(mostCharts);
-  const metrics = [...useTeamQueries(false).queries, ...useSaved()].filter((saved) => isMetric(saved.query));
+  const metrics = [...useTeamQueries(false).queries, ...useSaved()].filter(
+    (saved) => isMetric(saved.query) || (saved.view?.tab === 'chart' && /\|\s+(stats|top)\s/i.test(saved.query)),
+  );
   if (!metrics.length) return null;
   return (
     <section>

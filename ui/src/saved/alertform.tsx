@@ -1,18 +1,22 @@
 // The form that makes an alert of a query, or edits a rule.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { json, ns, type Series } from '../api';
+import { searched } from '../explore/fields/fields';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { anyError } from '../level';
-import { isMetric } from '../logql';
+import { addStage, isMetric, logPart, windowOf, withWindow } from '../logql';
 import { Loading, Locked, Notice } from '../parts';
-import { logqlOf, withWorseLevels } from '../search/refine';
+import { withStats } from '../search/pipes';
+import { withWorseLevels } from '../search/refine';
+import { nameText } from '../search/write';
 import { niceStep, resolveRange } from '../time';
 import { Trial } from './alerttrial';
 import { copy } from './copy';
-import { asFile, numberOf } from './export';
+import { asFile } from './export';
 import { GroupBy, useLabels } from './groupby';
+import { Choice, Duration, LabelsInput } from './inputs';
 import { type Asked, openAlert } from './openalert';
+import { type Input, keyOf, usePreview } from './preview';
 import {
   asTyped,
   type Condition,
@@ -20,6 +24,8 @@ import {
   countsAsZero,
   defaultSummary,
   drawn,
+  durationMs,
+  durationText,
   fromStored,
   groupsOf,
   missesSingleLine,
@@ -28,104 +34,17 @@ import {
   ruleYAML,
   thresholdUnit,
   toStored,
-  watched,
-  windowOf,
   withGroups,
-  withWindow,
 } from './rule';
 import { proposeName } from './rulename';
 import { changeRule, type ListedRule, listRules, ruleName, whyReadOnly } from './rulestore';
 import { TestAlert } from './testalert';
 
-// Input is what the user has entered. The form proposes a name and a threshold until there are some. The query
-// may be a search or a log query, whose lines are then counted within the window, for each value of the labels in by.
-type Input = Omit<Rule, 'name' | 'threshold'> & {
-  name?: string;
-  threshold?: number | string;
-  window?: string;
-  by?: string[];
-};
-
 type Place = Pick<ListedRule, 'namespace' | 'group'>;
 
-interface Preview {
-  // key tells which input this is the preview of.
-  key: string;
-  // query is the metric query that the input stands for, or '' for an invalid search.
-  query: string;
-  when: Condition;
-  series?: Series[];
-  error?: string;
-}
-
-const keyOf = ({ query, when, window, by }: Input) => `${when} ${window} ${by} ${query}`;
-
 // mayGroup tells whether a condition can hold for single series. A series without lines is missing, and not low.
-const mayGroup = (when: Condition) => when === 'above' || when === 'any';
+const mayGroup = (when: Condition) => when !== 'below' && when !== 'none';
 
-// usePreview runs the query of a rule, and again after a pause in typing. A stored query is taken as it is.
-function usePreview(input: Input, stored: string | undefined, start: number, end: number, step: number) {
-  const [preview, set] = useState<Preview>();
-  const { query, when, window = '5m', by = [] } = input;
-  const key = keyOf(input);
-  useEffect(() => {
-    const stop = new AbortController();
-    const run = async () => {
-      const next: Preview = { key, query: '', when };
-      try {
-        const logql = query === stored ? '' : await logqlOf(query.trim(), start, end, stop.signal);
-        next.query = !logql
-          ? query
-          : isMetric(logql)
-            ? numberOf(logql)
-            : withGroups(withWindow(numberOf(logql), window), by);
-        const params = { query: watched(drawn(next)), start: ns(start), end: ns(end), step: step / 1e3 };
-        const answer = await json<{ data: { result: Series[] } }>(
-          '/loki/api/v1/query_range',
-          params,
-          stop.signal,
-          'Source=ui',
-        );
-        next.series = answer.data.result;
-      } catch (error) {
-        next.error = (error as Error).message;
-      }
-      if (!stop.signal.aborted) set(next);
-    };
-    const timer = setTimeout(() => query.trim() && run(), preview?.when === when ? 400 : 0);
-    return () => {
-      clearTimeout(timer);
-      stop.abort();
-    };
-  }, [key]);
-  return preview;
-}
-
-// Choice is a list to choose from. It also offers the current value, which a rule may have got elsewhere.
-function Choice(props: { label: string; value: string; values: string[]; set: (value: string) => void }) {
-  const { label, value, values, set } = props;
-  return (
-    <label>
-      {label}
-      <select aria-label={label} value={value} onChange={(e) => set(e.currentTarget.value)}>
-        {[...new Set([...values, value])].map((v) => (
-          <option key={v} value={v}>
-            {texts[v] ?? v}
-          </option>
-        ))}
-      </select>
-    </label>
-  );
-}
-
-const texts: Record<string, string> = {
-  above: 'Is above',
-  below: 'Is below',
-  none: 'Has no lines',
-  any: 'Has any result',
-  '0s': 'None',
-  '': 'None',
-};
 const durations = ['1m', '5m', '15m', '1h'];
 
 export function AlertForm({ query, range, edit, close }: Asked & { close: () => void }) {
@@ -138,7 +57,14 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
   const [input, setInput] = useState<Input>(() =>
     original
       ? { ...original, ...(edit?.rule.alert && asTyped(original)) }
-      : { query, when: 'above', wait: '0s', severity: 'warning', lines: true },
+      : {
+          query,
+          wait: '0s',
+          severity: 'warning',
+          labels: {},
+          lines: true,
+          ...(query.includes('| stats last_seen') ? { when: 'silent', window: '7d' } : { when: 'above' }),
+        },
   );
   const [status, setStatus] = useState<{ busy?: boolean; saved?: Place; copied?: boolean; error?: string }>({});
   const change = (changed: Partial<Input>) => {
@@ -160,15 +86,19 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
   const step = Math.max(60e3, niceStep(end - start, 500));
   const { when } = input;
   const [counted, setCounted] = useState('');
-  const { labels, service } = useLabels(counted, start, end);
+  // A job that is silent has no lines in the range of the preview.
+  const since = Math.min(start, end - durationMs(input.window ?? ''));
+  const { labels, fields, service } = useLabels(counted, since, start, end);
+  const sources = ['job', 'host'].filter((name) => labels.includes(name));
   // A metric query has its own grouping.
-  const countBy = mayGroup(when) ? (input.by ?? [service]) : [];
+  const countBy = mayGroup(when) ? (input.by ?? (when === 'silent' && sources.length ? sources : [service])) : [];
   const by = isMetric(input.query) ? groupsOf(input.query) : countBy;
   const asked = { ...input, by };
   const preview = usePreview(asked, original?.query, start, end, step);
   const previewed = preview?.key === keyOf(asked);
   const metric = preview?.query ?? '';
-  useEffect(() => setCounted(metric), [metric]);
+  const search = preview?.search;
+  useEffect(() => setCounted(search?.logql ?? logPart(metric) ?? ''), [metric]);
   const values = (preview?.series ?? []).flatMap((s) => s.values.map(([, v]) => Number(v)));
   const points = ((preview?.series?.length ?? 0) * (end - start)) / step;
   const limit = input.threshold ?? proposeThreshold(metric, when, values, points);
@@ -212,6 +142,21 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
   const title = edit ? 'Edit rule' : 'New alert rule';
   const window = isMetric(input.query) ? windowOf(input.query) : metric && (input.window ?? '5m');
   const unit = thresholdUnit(metric);
+  const inWindow = (v: string) => (isMetric(input.query) ? { query: withWindow(input.query, v) } : { window: v });
+  const setCondition = (next: string) => {
+    const other = (next === 'silent') !== (when === 'silent') && inWindow(next === 'silent' ? '7d' : '5m');
+    change({ when: next as Condition, threshold: undefined, ...other });
+  };
+  const groups = search?.pipes ? search.pipes.groups.map((group) => group.name) : mayGroup(when) && by;
+  const setGroups = (names: string[]) => {
+    // A field needs a stage that makes a label of it.
+    const field = names.find((name) => !labels.includes(name) && !by?.includes(name));
+    if (search && (search.pipes || field)) return change({ query: withStats(search, { by: names.map(nameText) }) });
+    const query = field ? addStage(input.query, searched(field).stage) : input.query;
+    const next = names.map((name) => (name === field ? searched(field).name : name));
+    change(isMetric(query) ? { query: withGroups(query, next) } : { query, by: next });
+  };
+  const neverFires = when === 'silent' && !!metric && rule.threshold * 1e3 >= durationMs(window);
   const wider = records ? undefined : withWorseLevels(input.query);
   const closeOnEscape = (e: KeyboardEvent) => {
     if (e.key !== 'Escape') return;
@@ -260,9 +205,16 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                 <Choice
                   label="Condition"
                   value={when}
-                  values={['above', 'below', 'none', 'any']}
-                  set={(v) => change({ when: v as Condition, threshold: undefined })}
+                  values={['above', 'below', 'none', 'silent', 'any']}
+                  set={setCondition}
                 />
+                {when === 'silent' && (
+                  <Duration
+                    label="Silence"
+                    value={durationText(rule.threshold)}
+                    set={(v) => change({ threshold: durationMs(v) / 1e3 })}
+                  />
+                )}
                 {compares(when) && (
                   <label>
                     Threshold{unit && ` (${unit})`}
@@ -277,15 +229,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                 )}
               </div>
               <div class="when">
-                {window && (
-                  <Choice
-                    key="window" // Without a key, this list would take over the element of the next one when it appears.
-                    label="Window"
-                    value={window}
-                    values={durations}
-                    set={(v) => change(isMetric(input.query) ? { query: withWindow(input.query, v) } : { window: v })}
-                  />
-                )}
+                {window && <Duration label="Window" value={window} set={(v) => change(inWindow(v))} />}
                 <Choice
                   label="Pending period"
                   value={input.wait}
@@ -299,12 +243,24 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                   set={(severity) => change({ severity })}
                 />
               </div>
-              {by && mayGroup(when) && (
-                <GroupBy
-                  by={by}
-                  labels={labels}
-                  set={(v) => change(isMetric(input.query) ? { query: withGroups(input.query, v) } : { by: v })}
-                />
+              {search?.pipes?.figures[0]?.unit === 'ratio' && compares(when) && (
+                <label>
+                  Least number of lines in the window
+                  <input
+                    type="number"
+                    min="1"
+                    placeholder="1"
+                    value={input.least ?? ''}
+                    onInput={(e) => change({ least: e.currentTarget.value })}
+                  />
+                </label>
+              )}
+              {groups && when !== 'none' && <GroupBy by={groups} labels={labels} fields={fields} set={setGroups} />}
+              {when === 'silent' && (
+                <p class={neverFires ? 'why' : 'small quiet'}>
+                  The window must be longer than the silence. Whatever is silent for the whole window counts as retired,
+                  and its alert ends.
+                </p>
               )}
               {metric && missesSingleLine(rule) && (
                 <Notice kind="odd">
@@ -320,13 +276,16 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
               )}
               {preview?.series && (
                 <Trial
-                  rule={{ ...rule, when: preview.when }}
+                  rule={
+                    preview.when === 'silent' ? drawn({ ...rule, when: 'silent' }) : { ...rule, when: preview.when }
+                  }
                   series={preview.series}
                   start={start}
                   end={end}
                   step={step}
                 />
               )}
+              <LabelsInput labels={input.labels} set={(labels) => change({ labels })} />
               <label>
                 Summary
                 <input
@@ -397,6 +356,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                 disabled={
                   !previewed ||
                   !metric ||
+                  neverFires ||
                   (features && !existing) ||
                   status.busy ||
                   !!status.saved ||

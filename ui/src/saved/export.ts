@@ -1,23 +1,25 @@
 // A query as others want it: a panel of Grafana, a command, the rule of an alert.
-import { tenant } from '../api';
-import { unitOf, type Unit } from '../explore/charts/measure';
+import { type Column, tenant } from '../api';
+import { unitNamed, unitOf, type Unit } from '../explore/charts/measure';
 import { titleOf } from '../explore/charts/title';
 import { rfc3339 } from '../instants';
-import { isMetric, logPart } from '../logql';
+import { isMetric, logPart, withWindow } from '../logql';
 import { isSearch } from '../search/terms';
 import { exactRange, type Range } from '../time';
 
 // units are Grafana's names of units.
-const units: Record<Unit, string> = { '': 'short', s: 's', ms: 'ms', us: 'µs', ns: 'ns', B: 'decbytes', '/s': 'cps', 'B/s': 'Bps' };
+const units: Record<Unit, string> = { '': 'short', s: 's', ms: 'ms', us: 'µs', ns: 'ns', B: 'decbytes', '/s': 'cps', 'B/s': 'Bps', ratio: 'percentunit', '%': 'percent', timestamp: 'none' };
 
 // grafanaPanel is the JSON of a panel, with all that the schema of panels demands. Without the name of a data source, Grafana takes the
-// first of the type Loki.
-export function grafanaPanel(query: string, title: string): string {
-  const datasource = { type: 'loki' }, metric = isMetric(query);
+// first of the type Loki. The panel of a table has a query for each column.
+export function grafanaPanel(query: string, title: string, columns: Column[] = []): string {
+  const figures = columns.filter((c) => c.logql), datasource = { type: 'loki' }, metric = figures.length > 0 || isMetric(query);
+  const target = (refId: string, expr: string) => ({ refId, datasource, expr, queryType: 'range', editorMode: 'code' });
+  const legend = ({ name, logql }: Column) => [name, ...(/\bby \(([\w,]+)\)/.exec(logql!)?.[1].split(',') ?? []).map((label) => `{{${label}}}`)].join(' ');
   return JSON.stringify({
     title: title || (metric ? titleOf(query) : '') || 'Logs', type: metric ? 'timeseries' : 'logs', datasource, gridPos: { x: 0, y: 0, w: 24, h: metric ? 8 : 12 },
-    targets: [{ refId: 'A', datasource, expr: query.replaceAll('$__step', '$__auto'), queryType: 'range', editorMode: 'code' }],
-    fieldConfig: { defaults: metric ? { unit: units[unitOf(query)] } : {}, overrides: [] },
+    targets: figures.length ? figures.map((c) => ({ ...target(c.name, withWindow(c.logql!, '$__auto')), legendFormat: legend(c) })) : [target('A', query.replaceAll('$__step', '$__auto'))],
+    fieldConfig: { defaults: metric ? { unit: units[unitOf(query)] } : {}, overrides: figures.map((c) => ({ matcher: { id: 'byFrameRefID', options: c.name }, properties: [{ id: 'unit', value: units[unitNamed(c.unit)] }] })) },
     options: metric
       ? { legend: { showLegend: true, displayMode: 'table', placement: 'bottom', calcs: ['max', 'lastNotNull'] }, tooltip: { mode: 'multi', sort: 'desc' } }
       : { showTime: true, showLabels: false, showCommonLabels: false, showLogContextToggle: true, wrapLogMessage: true, prettifyLogMessage: false, enableLogDetails: true, dedupStrategy: 'none', sortOrder: 'Descending' },

@@ -1,23 +1,41 @@
-// The labels by which a rule tells its alerts apart.
-import { labelNames } from '../api';
+// The labels and fields by which a rule tells its alerts apart.
+import { detectedFields, labelNames } from '../api';
+import { isGroup, isMeasure } from '../explore/fields/catalogue';
+import { knownFields } from '../explore/fields/fieldpick';
 import { useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
 import { selectorOf } from '../logql';
 import serviceLabels from '../servicelabels.json';
 
-// useLabels returns the labels of the streams that a query reads, and the one among them that names the service.
-export function useLabels(query: string, start: number, end: number) {
-  const selector = selectorOf(query);
+// useLabels returns the labels of the streams of a log query since a time, and the one among them that names the
+// service. It also returns the fields of its lines from start on.
+export function useLabels(log: string, since: number, start: number, end: number) {
+  const selector = selectorOf(log);
   const { data = [] } = useLoad(
-    async (signal) => (selector ? labelNames(start, end, selector, signal) : []),
-    [selector],
+    async (signal) => (selector ? labelNames(since, end, selector, signal) : []),
+    [selector, since],
   );
+  const { data: fields = [] } = useLoad(async () => {
+    const known = await knownFields(log);
+    if (known)
+      return [...(known.parts ?? []), ...known.fields]
+        .filter((f) => isGroup(f) && !isMeasure(f))
+        .map((field) => field.title);
+    return selector ? (await detectedFields(log, start, end, true)).map((field) => field.label) : [];
+  }, [log]);
   const labels = data.filter((name) => !name.startsWith('__'));
-  return { labels, service: serviceLabels.find((name) => labels.includes(name)) ?? serviceLabels[0] };
+  return { labels, fields, service: serviceLabels.find((name) => labels.includes(name)) ?? serviceLabels[0] };
 }
 
-export function GroupBy({ by, labels, set }: { by: string[]; labels: string[]; set: (by: string[]) => void }) {
-  const others = labels.filter((name) => !by.includes(name));
+interface Props {
+  by: string[];
+  labels: string[];
+  fields: string[];
+  set: (by: string[]) => void;
+}
+
+export function GroupBy({ by, labels, fields, set }: Props) {
+  const others = [...new Set([...labels, ...fields])].filter((name) => !by.includes(name));
   return (
     <fieldset class="groupby">
       <legend>{by.length ? 'One alert for each' : 'One alert for all lines'}</legend>

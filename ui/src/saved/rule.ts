@@ -1,12 +1,14 @@
 // A rule as its form shows it: its expression, its stored form, and the times in which it would have fired.
 import { countsLines, unitOf } from '../explore/charts/measure';
-import { firstError, logPart, parse } from '../logql';
+import { firstError, logPart, parse, windowOf } from '../logql';
 import { asSearch } from '../search/refine';
 import { threshold as highThreshold } from './export';
+import { searchOfRule } from './figure';
 import { ruleName, type StoredRule } from './rulestore';
 
-// Condition says when an alert fires: above or below a threshold, if there are no lines, or for any result of the query.
-export type Condition = 'above' | 'below' | 'none' | 'any';
+// Condition says when an alert fires: above or below a threshold, if there are no lines, if the last line of a group
+// is more seconds old than the threshold, or for any result of the query.
+export type Condition = 'above' | 'below' | 'none' | 'silent' | 'any';
 
 export interface Rule {
   name: string;
@@ -16,6 +18,8 @@ export interface Rule {
   threshold: number;
   wait: string;
   severity: string;
+  // labels are the other labels of the alert.
+  labels: Record<string, string | undefined>;
   // lines puts the newest lines into the notification.
   lines: boolean;
   // summary is the text of the notification. If it is missing, defaultSummary describes the condition.
@@ -34,6 +38,10 @@ const linesIn = (query: string) => `${logPart(query)} [${windowOf(query) || '5m'
 // watched returns the numbers that a rule compares with its threshold.
 export function watched({ query, when }: Pick<Rule, 'query' | 'when'>): string {
   if (when === 'none') return `absent_over_time(${linesIn(query)})`;
+  if (when === 'silent') {
+    const times = `${logPart(query)} | unwrap __timestamp__ [${windowOf(query) || '7d'}]`;
+    return `time() - max_over_time(${times}) by (${labelsOf(query).join(', ')})`;
+  }
   return when === 'below' && countsAsZero(query) ? `${query} or vector(0)` : query;
 }
 
@@ -42,13 +50,16 @@ export function watched({ query, when }: Pick<Rule, 'query' | 'when'>): string {
 export const drawn = <R extends Pick<Rule, 'query' | 'when'>>(rule: R): R =>
   rule.when === 'none'
     ? { ...rule, query: `sum(count_over_time(${linesIn(rule.query)}))`, when: 'below', threshold: 1 }
-    : rule;
+    : rule.when === 'silent'
+      ? { ...rule, query: watched(rule), when: 'above' }
+      : rule;
 
 // compares tells whether a condition has a threshold.
 export const compares = (when: Condition) => when === 'above' || when === 'below';
 
 export function ruleExpr(rule: Pick<Rule, 'query' | 'when' | 'threshold'>): string {
   const numbers = watched(rule);
+  if (rule.when === 'silent') return `${numbers} > ${rule.threshold}`;
   if (!compares(rule.when)) return numbers;
   return `${isBinary(numbers) ? `(${numbers})` : numbers} ${rule.when === 'above' ? '>' : '<'} ${rule.threshold}`;
 }
@@ -64,18 +75,36 @@ export function groupsOf(query: string): string[] | undefined {
   return match[1]?.match(/\w+/g) ?? [];
 }
 
+// labelsOf returns the labels that tell the alerts of a query apart, as far as they are known.
+const labelsOf = (query: string) => groupsOf(query) ?? searchOfRule(query)?.labels ?? [];
+
 export const withGroups = (query: string, by: string[]) =>
   query.replace(sum, by.length ? `sum by (${by.join(', ')}) ` : 'sum');
 
+const bareValue = '{{ $value }}';
+
+// valueText is the template that writes the value of an alert with its unit.
+function valueText(query: string): string {
+  const unit = unitOf(query);
+  if (unit === 's') return '{{ humanizeDuration $value }}';
+  if (unit === '%') return '{{ printf "%.3g" $value }} %';
+  if (unit.includes('B')) return `{{ humanize $value }}${unit}`;
+  if (/^[mun]s$/.test(unit)) return `{{ printf "%.1f" $value }} ${unit}`;
+  return countsLines(query) && !unit ? bareValue : '{{ printf "%.7g" $value }}';
+}
+
 // defaultSummary reads like "Errors in orders: expected no lines in 5m, found 3".
-export function defaultSummary({ name, query, when, threshold }: Rule): string {
+export function defaultSummary({ name, query, when, threshold }: Rule, value = valueText(query)): string {
   if (when === 'none') return `${name}: no lines in ${windowOf(query) || '5m'}`;
-  const where = (groupsOf(query) ?? []).map((label) => `{{ $labels.${label} }}`).join(' ');
+  const where = labelsOf(query)
+    .map((label) => `{{ $labels.${label} }}`)
+    .join(' ');
   const subject = where ? `${name} in ${where}` : name;
-  if (when === 'any') return `${subject}: the value is {{ $value }}`;
+  if (when === 'silent') return `${subject}: last logged {{ humanizeDuration $value }} ago`;
+  if (when === 'any') return `${subject}: the value is ${value}`;
   const limit = `at ${when === 'above' ? 'most' : 'least'} ${threshold} ${thresholdUnit(query)}`.trim();
   const expected = limit.replace(/^at most 0 lines /, 'no lines ').replace(/ 1 lines /, ' 1 line ');
-  return `${subject}: expected ${expected}, found {{ $value }}`;
+  return `${subject}: expected ${expected}, found ${value}`;
 }
 
 // formerSummary is the default of earlier releases. Stored rules have it, and it must follow their threshold, too.
@@ -89,6 +118,12 @@ function conditionOf(expr: string): Pick<Rule, 'query' | 'when' | 'threshold'> {
   const absent = { query: expr.replace(/^absent_/, 'count_'), when: 'none', threshold: 0 } as const;
   const tight = (text: string) => text.replace(/\s+(?=\[\w+\]\)$)/, '');
   if (tight(ruleExpr(absent)) === tight(expr)) return absent;
+  const silent =
+    /^\(?time\(\) - max_over_time\((.*) \| unwrap __timestamp__ ?(\[\w+\])\) (by \([\w, ]*\))\)? > (\d+)$/s;
+  const [, lines, range, by, age] = silent.exec(expr) ?? [];
+  if (lines && logPart(lines) === lines) {
+    return { query: `sum ${by} (count_over_time(${lines} ${range}))`, when: 'silent', threshold: Number(age) };
+  }
   const [, left = '', operator, number] = /^(.*\S)\s*([<>])\s*(-?[\d.]+(?:e[-+]?\d+)?)$/s.exec(expr) ?? [];
   const when = operator === '>' ? 'above' : 'below';
   const inner = left.slice(1, -1);
@@ -109,15 +144,18 @@ function outermost(query: string): string {
 // fromStored returns what the form shows of a stored rule.
 export function fromStored(stored: StoredRule): Rule {
   const expr = stored.expr.trim();
+  const { severity = '', ...labels } = stored.labels ?? {};
   const rule: Rule = {
     name: ruleName(stored),
     ...(stored.record ? { query: expr, when: 'any', threshold: 0 } : conditionOf(expr)),
     wait: stored.for ?? '0s',
-    severity: stored.labels?.severity ?? '',
+    severity,
+    labels,
     lines: !!stored.annotations?.lines,
   };
   const summary = stored.annotations?.summary ?? '';
-  return [defaultSummary(rule), formerSummary(rule)].includes(summary) ? rule : { ...rule, summary };
+  const defaults = [defaultSummary(rule), defaultSummary(rule, bareValue), formerSummary(rule)];
+  return defaults.includes(summary) ? rule : { ...rule, summary };
 }
 
 // toStored returns the rule to store. It keeps all of the edited rule that the form does not show.
@@ -130,7 +168,7 @@ export function toStored(rule: Rule, edited?: StoredRule): StoredRule {
     alert: rule.name,
     expr,
     for: rule.wait,
-    labels: { ...edited?.labels, severity: rule.severity || undefined },
+    labels: { severity: rule.severity || undefined, ...rule.labels },
     annotations: {
       ...edited?.annotations,
       summary: (rule.summary ?? defaultSummary(rule)) || undefined,
@@ -161,16 +199,11 @@ const unitMs: Record<string, number> = { ms: 1, s: 1e3, m: 60e3, h: 3600e3, d: 8
 export const durationMs = (text: string) =>
   [...text.matchAll(/([\d.]+)(ms|[smhdwy])/g)].reduce((sum, [, n, unit]) => sum + Number(n) * unitMs[unit], 0);
 
-const ranges = /"(?:[^"\\]|\\.)*"|`[^`]*`|\[(\d\w*)\]/g;
-
-// windowOf returns the range that a query aggregates, or '' if it has none or several different ones.
-export function windowOf(query: string): string {
-  const all = new Set([...query.matchAll(ranges)].flatMap(([, range]) => range ?? []));
-  return all.size === 1 ? [...all][0] : '';
+// durationText writes seconds in the largest unit that divides them.
+export function durationText(seconds: number): string {
+  const unit = ['d', 'h', 'm'].find((name) => (seconds * 1e3) % unitMs[name] === 0) ?? 's';
+  return `${(seconds * 1e3) / unitMs[unit]}${unit}`;
 }
-
-export const withWindow = (query: string, window: string) =>
-  query.replace(ranges, (text, range) => (range ? `[${window}]` : text));
 
 // thresholdUnit says what a threshold counts, such as "lines in 5m".
 export function thresholdUnit(query: string): string {
@@ -212,6 +245,7 @@ const fewLines = 5;
 
 // proposeThreshold proposes a threshold from the values of a query. points is the number of values if none is missing.
 export function proposeThreshold(query: string, when: Condition, values: number[], points: number): number {
+  if (when === 'silent') return 25 * 3600; // A daily job may be an hour late.
   if (when === 'below') return lowThreshold(values);
   const usual = /^lines in/.test(thresholdUnit(query)) ? values.filter((value) => value >= fewLines) : values;
   // A count has no value at a time without lines. If most times have none or few, one line is worth an alert.
@@ -227,12 +261,15 @@ export function missesSingleLine(rule: Rule): boolean {
   return anyLine && window > 0 && durationMs(rule.wait) >= window;
 }
 
-// asTyped returns the search, the window and the labels of which the form makes a count. Any other query stays as it is.
+// asTyped returns the search, the window and the labels of which the form makes a query. Any other query stays as it is.
 export function asTyped({ query, when }: Pick<Rule, 'query' | 'when'>): {
   query: string;
   window?: string;
   by?: string[];
+  least?: string;
 } {
+  const piped = searchOfRule(query);
+  if (piped) return { query: piped.query, window: piped.window, least: piped.least };
   const count = when === 'none' ? `sum(${query})` : query;
   const [, lines = '', window] = /^sum\(count_over_time\((.*?)\s*\[(\w+)\]\)\)$/s.exec(withGroups(count, [])) ?? [];
   const search = asSearch(lines);
@@ -248,11 +285,19 @@ export function describe(expr: string) {
   const bare = outermost(expr).trim() ? expr : expr.slice(1, -1);
   const { query, when, threshold } = conditionOf(bare.replace('vector(0.000000)', 'vector(0)'));
   const window = windowOf(query);
-  const comparison = compares(when) ? `${when} ${threshold} ${thresholdUnit(query)}`.trim() : '';
+  const least = searchOfRule(query)?.least;
+  const comparison = compares(when)
+    ? `${when} ${threshold} ${thresholdUnit(query)}${least ? ` of ${least}+ lines` : ''}`.trim()
+    : '';
   return {
     query: when === 'any' ? query : asTyped({ query, when }).query,
-    condition: when === 'none' ? `no lines in ${window}` : comparison,
-    by: groupsOf(query) ?? [],
-    windowMs: durationMs(window),
+    condition:
+      when === 'none'
+        ? `no lines in ${window}`
+        : when === 'silent'
+          ? `silent for ${durationText(threshold)}`
+          : comparison,
+    by: labelsOf(query),
+    windowMs: when === 'silent' ? threshold * 1e3 : durationMs(window),
   };
 }

@@ -27,7 +27,8 @@ function termWords(term: string): string[] {
 
 // measureWords describes what a query computes, unless it counts lines.
 function measureWords(query: string): string[] {
-  const field = /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(query)?.[1];
+  if (query.startsWith('100 * (')) return [/level(>=|:)error/.test(query) ? 'Error' : '', 'Share'];
+  const field = /\{\{number "(.*?)"/.exec(query)?.[1] ?? /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(query)?.[1];
   if (!field) return /\bbytes_(rate|over_time)\b/.test(query) ? ['Bytes'] : [];
   const [, name = '', quantile] = /(\w+)_over_time\s*\(\s*([\d.]*)/.exec(query) ?? [];
   const aggregation = quantile ? `P${Number((Number(quantile) * 100).toFixed(1))}` : name;
@@ -56,10 +57,10 @@ export function proposeName(query: string, when: Condition, taken: string[]): st
     if (/^(service|app)$/.test(name)) labels.unshift(described);
     else if (described.length) filters.push(described);
   }
-  const measure = when === 'none' ? [] : measureWords(query);
+  const measure = when === 'none' || when === 'silent' ? [] : measureWords(query);
   const subject = [...filters.slice(0, 2).flat().slice(0, 5), ...measure];
   const high = measure.length || !subject.length ? 'High' : '';
-  const end = { above: high, below: 'Low', none: 'Absent', any: '' }[when];
+  const end = { above: high, below: 'Low', none: 'Absent', silent: 'Silent', any: '' }[when];
   const all = [...(labels[0] ?? []), ...subject, subject.length ? '' : 'Logs', end];
   const name = [...new Set(all)].join('').slice(0, 50);
   let free = name;

@@ -1,11 +1,12 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Column } from '../api';
 import { useFeatures } from '../features';
 import { Icon, type IconName } from '../icons/icon';
 import { fixedRange, linkTo } from '../links';
+import { hasSubsearch } from '../search/refine';
 import type { Settings } from '../store';
 import type { Range } from '../time';
 import { param } from '../url';
-import { openAlert } from './openalert';
 import { copy } from './copy';
 import { command, grafanaPanel } from './export';
 import { paramsOf, save, useSaved, type Saved } from './saved';
@@ -14,18 +15,19 @@ import { currentView } from './view';
 import './saved.css';
 
 // query is a search or LogQL, and is saved as it is. Grafana gets the LogQL, which is empty while a search has none.
-interface Props { query: string; logql: string; range: Range; settings: Settings }
+interface Props { query: string; logql: string; columns?: Column[]; alert: () => void; range: Range; settings: Settings }
 
 // SaveButton is the star of a query bar. Its menu keeps the query under a name, and gives it to others: as a link, an alert, a
 // panel of Grafana or a command.
-export function SaveButton({ query, logql, range, settings }: Props) {
+export function SaveButton(props: Props) {
+  const { query } = props;
   const [open, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const known = [...useTeamQueries(false).queries, ...useSaved()].find((s) => s.query === query);
   return (
     <>
       <button type="button" ref={button} class={`b quiet star${known ? ' on' : ''}`} disabled={!query.trim()} aria-haspopup="dialog" aria-expanded={open} aria-label="Save or share" title="Save or share this query" onClick={() => setOpen(true)}><Icon name="star" /><span class="offer">Save or share</span></button>
-      {open && <SaveMenu query={query} logql={logql} range={range} settings={settings} known={known?.name} anchor={button.current!} close={() => { setOpen(false); button.current?.focus(); }} />}
+      {open && <SaveMenu {...props} known={known?.name} anchor={button.current!} close={() => { setOpen(false); button.current?.focus(); }} />}
     </>
   );
 }
@@ -33,7 +35,7 @@ export function SaveButton({ query, logql, range, settings }: Props) {
 // nameFor proposes a name: the one that the query's link brought, since a query can be saved with several views, or else a saved one.
 const nameFor = (query: string, known?: string) => (param('q') === query && param('name')) || known;
 
-function SaveMenu({ query, logql, range: asked, settings, known, anchor, close }: Props & { known?: string; anchor: Element; close: () => void }) {
+function SaveMenu({ query, logql, columns, alert, range: asked, settings, known, anchor, close }: Props & { known?: string; anchor: Element; close: () => void }) {
   const box = useRef<HTMLDivElement>(null);
   const [name, setName] = useState(() => nameFor(query, known) || '');
   const [said, setSaid] = useState('');
@@ -70,8 +72,8 @@ function SaveMenu({ query, logql, range: asked, settings, known, anchor, close }
       <p class="small quiet" role="status">{said}</p>
       <ul>
         {choice('link', 'Copy link', () => give('Link', linkTo(paramsOf(saved()), features?.tenant)))}
-        {logql && choice('bell-plus', 'Create alert', () => { close(); openAlert({ query, range }); })}
-        {logql && choice('layout-dashboard', 'Copy as Grafana panel', () => give('Panel', grafanaPanel(logql, name.trim()), ' In Grafana, open Inspect, Panel JSON in a new panel and paste it.'))}
+        {logql && choice('bell-plus', 'Create alert', () => { close(); alert(); })}
+        {logql && !hasSubsearch(logql) && choice('layout-dashboard', 'Copy as Grafana panel', () => give('Panel', grafanaPanel(logql, name.trim() || (columns ? query : ''), columns), ' In Grafana, open Inspect, Panel JSON in a new panel and paste it.'))}
         {choice('terminal', 'Copy as command', () => give('Command', command(query, range)))}
       </ul>
     </div>

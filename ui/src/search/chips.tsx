@@ -1,18 +1,22 @@
 import { useState } from 'preact/hooks';
+import type { Column } from '../api';
 import { Icon } from '../icons/icon';
-import { type Search, withoutTerm } from './refine';
+import { isPipe, type Search, withoutTerm } from './refine';
 import './chips.css';
 
 interface Props {
   search: Search;
   // suggests is false while an empty result offers the suggestions, with their counts.
   suggests: boolean;
+  // columns are those of the search's table, if it has one.
+  columns: Column[];
   run: (text: string) => void;
 }
 
 // Chips stands below the query bar while it holds a search. It has the terms, what the store assumed, and the LogQL.
-export function Chips({ search: { terms, notes, suggestions, logql }, suggests, run }: Props) {
+export function Chips({ search: { terms, notes, suggestions, logql }, columns, suggests, run }: Props) {
   const [open, setOpen] = useState(false);
+  const queries = columns.length ? columns : [{ name: '', logql }];
   return (
     <section class="chips" aria-label="Search filters">
       <ul>
@@ -25,7 +29,7 @@ export function Chips({ search: { terms, notes, suggestions, logql }, suggests, 
               type="button"
               class="b tiny quiet"
               aria-label={`Remove ${term}`}
-              title="Remove filter"
+              title={isPipe(term) ? 'Remove pipes' : 'Remove filter'}
               onClick={() => run(withoutTerm(terms, term))}
             >
               <Icon name="x" />
@@ -37,13 +41,18 @@ export function Chips({ search: { terms, notes, suggestions, logql }, suggests, 
       <button type="button" class="b quiet" aria-expanded={open} onClick={() => setOpen(!open)}>
         {open ? 'Hide' : 'Show'} LogQL
       </button>
-      {open && (
-        <div class="logql">
-          <code>{logql}</code>
-          <button type="button" class="b" onClick={() => run(logql)}>
-            Edit as LogQL
-          </button>
-        </div>
+      {queries.map(
+        ({ name, logql }) =>
+          open &&
+          logql && (
+            <div class="logql" key={name}>
+              {name && <b>{name}</b>}
+              <code>{logql}</code>
+              <button type="button" class="b" onClick={() => run(logql)}>
+                Edit as LogQL
+              </button>
+            </div>
+          ),
       )}
       {notes.map((note) => (
         <p key={note} role="status">

@@ -3,7 +3,8 @@ import { type Translation, translate } from '../api';
 import { anyError, type Level, levels, onlyErrors, toLevel } from '../level';
 import { isSearch } from './terms';
 
-// Search is the text in the bar with its translation.
+// Search is the text in the bar with its translation. Its pipes count as its last term, so that they outlast a change of
+// the other terms.
 export interface Search extends Translation {
   text: string;
 }
@@ -21,11 +22,11 @@ export const searchesIn = (logql: string) =>
 
 export const withoutSearches = (logql: string) => logql.replace(searchStage, '').trim();
 
-const quoted = /"(?:[^"\\]|\\.)*"|`[^`]*`/.source;
+export const quoted = /"(?:[^"\\]|\\.)*"|`[^`]*`/.source;
 const translatedSearch = `(\\{(?:${quoted}|[^}"\`])*\\})\\s*\\| __search__=~(${quoted})`;
 
 // typed returns the search that the store translates into a selector and the string of a search stage.
-function typed(selector: string, literal: string): string | undefined {
+export function typed(selector: string, literal: string): string | undefined {
   try {
     const terms = (literal[0] === '`' ? literal.slice(1, -1) : (JSON.parse(literal) as string)).slice(1).trim();
     const text = selector === '{service_name=~".+|"}' ? terms : `${selector} ${terms}`;
@@ -60,14 +61,26 @@ export async function searchOf(text: string, start: number, end: number, signal?
   if (!isSearch(text)) return null;
   const translation = await translate(text, start, end, signal);
   for (const stage of translation.logql.match(searchStage) ?? []) translated.set(stage, translation);
-  return { ...translation, text, terms: translation.terms.filter((term) => term !== everything) };
+  const terms = translation.terms.filter((term) => term !== everything).concat(translation.pipes?.text ?? []);
+  return { ...translation, text, terms };
 }
 
 // logqlOf returns the LogQL of a search, or the text itself if it is LogQL.
 export const logqlOf = async (text: string, start: number, end: number, signal?: AbortSignal) =>
   (await searchOf(text, start, end, signal))?.logql ?? text;
 
-const joined = (terms: string[]) => [...new Set(terms)].filter(Boolean).join(' ') || everything;
+export const hasSubsearch = (logql: string) => /[:=]\[found[ \]]/.test(logql);
+export const needsRange = 'in(…) takes its values from one time range, so a live tail or an alert cannot have it.';
+
+export const isPipe = (term: string) => /^\|\s/.test(term);
+
+// withPipes returns the search for some terms with other pipes, or with none.
+export function withPipes(terms: string[], pipes = ''): string {
+  const filters = [...new Set(terms)].filter((term) => term && !isPipe(term)).join(' ') || everything;
+  return pipes ? `${filters} | ${pipes}` : filters;
+}
+
+const joined = (terms: string[]) => withPipes(terms, terms.find(isPipe)?.slice(2));
 
 export const withTerm = (terms: string[], ...more: string[]) => joined([...terms, ...more]);
 export const withoutTerm = (terms: string[], term: string) => joined(terms.filter((other) => other !== term));

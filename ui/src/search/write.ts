@@ -20,6 +20,16 @@ function nameOf({ name, path = '', from }: Value): string {
   return from !== 'label' && /^(service_name|_time|_exists_|_missing_)$/.test(typed) ? `${typed}_extracted` : typed;
 }
 
+// nameText writes the name of a field or a column in a pipe.
+export const nameText = (name: string) => (/^(?!by$)[\p{L}@][\p{L}\p{M}\w.]*$/iu.test(name) ? name : phrase(name));
+
+// fieldText names a value in a pipe, where service and level alone are those of the entry, and not its fields.
+export function fieldText(value: Value): string {
+  const name = nameOf(value);
+  const isHidden = /^(service|level)$/i.test(name) && (value.from === 'json' || value.from === 'logfmt');
+  return name[0] === '"' ? name : nameText(isHidden ? `${name}_extracted` : name);
+}
+
 // termOf writes the filter for a value or a word. The duration of an access log is in seconds, while a bare number in a
 // search means milliseconds.
 export function termOf(op: Op, by: Value | string): string {

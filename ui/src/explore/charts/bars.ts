@@ -1,10 +1,10 @@
 // What the histogram shows: how many lines of each level there are in each step of a range.
-import { json, ns, type Series } from '../../api';
+import { json, ns, type Series, type Times } from '../../api';
 import { nanosecond } from '../../instants';
 import { levelOfLabels, levels, type Level } from '../../level';
 import { addFirst, selectorOf } from '../../logql';
 import { accessParser } from '../fields/access';
-import { whole, type Times } from '../table/groups';
+import { whole } from '../table/groups';
 
 // Bar counts the lines from start to end, in milliseconds. Bars begin at multiples of the step; the first and the last
 // one end with the range, so that all bars together have just the lines that the query finds. requests says that all lines without a level are

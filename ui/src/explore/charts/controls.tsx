@@ -1,19 +1,61 @@
-import { type Field, isGroup } from '../fields/catalogue';
+import { Icon } from '../../icons/icon';
+import { chartable, figure, statsOf, withStats } from '../../search/pipes';
+import type { Asked } from '../asked';
+import { type Field, isGroup, pipeName } from '../fields/catalogue';
 import { FieldPick } from '../fields/fieldpick';
 import { Pick } from '../pick';
+import type { Shown } from '../shown';
 import { type Figure, figures } from './figures';
 import { canSplit, splitBy, withFigure } from './split';
 
 // A field that is known to have more values than this would give too many series.
 const mostValues = 40;
 
-// Controls choose the function of a chart, and the label or field by which the chart is split.
-export function Controls({ asked, fields, run }: { asked: string; fields: Field[]; run: (query: string) => void }) {
-  if (!canSplit(asked)) return null;
+interface Props {
+  shown: Shown;
+  fields: Field[];
+  run: (query: string, change?: Partial<Asked>) => void;
+}
+
+// Controls choose the function of a chart, and the label or field by which the chart is split. They edit the search or
+// the LogQL, whichever the query bar has.
+export function Controls({ shown: { asked, search, column }, fields, run }: Props) {
+  if (!search && !canSplit(asked)) return null;
+  const columns = chartable(search?.pipes);
+  const setFunction = (to: string) => {
+    if (!search || !column) return run(withFigure(asked, to as Figure)!);
+    const text = column.text.replace(/^[\w.]+/, to);
+    const next = figure(text, column.name === column.text ? text : column.name);
+    const { figures, steps } = statsOf(search);
+    // The pipes that read the column follow it.
+    const rename = (words: string) => words.split(column.name).join(next.name);
+    const change = {
+      figures: figures.map((f) => (f === column ? next : f)),
+      steps: steps.map((step) => ({ text: rename(step.text), columns: step.columns.map(rename) })),
+    };
+    run(withStats(search, change), { column: next.name });
+  };
+  const split = (field: Field | null) =>
+    run(search ? withStats(search, { by: field ? [pipeName(field)] : [] }) : splitBy(asked, field));
   return (
     <>
-      {withFigure(asked, 'avg') && (
-        <Pick icon="chart-line" label="Function" text="Function" pick={(to) => run(withFigure(asked, to as Figure)!)}>
+      {search && (
+        <button type="button" class="b quiet" onClick={() => run(search.text, { tab: 'lines' })}>
+          <Icon name="table-2" />
+          Table
+        </button>
+      )}
+      {search && columns.length > 1 && (
+        <Pick icon="columns-3" label="Column" text="Column" pick={(column) => run(search.text, { column })}>
+          {columns.map(({ name }) => (
+            <option key={name} value={name}>
+              {name}
+            </option>
+          ))}
+        </Pick>
+      )}
+      {(search ? column?.field : withFigure(asked, 'avg')) && (
+        <Pick icon="chart-line" label="Function" text="Function" pick={setFunction}>
           {Object.entries(figures).map(([figure, text]) => (
             <option key={figure} value={figure}>
               {text}
@@ -24,9 +66,9 @@ export function Controls({ asked, fields, run }: { asked: string; fields: Field[
       <FieldPick
         icon="layers"
         label="Split by"
-        fields={fields.filter((field) => isGroup(field) && field.values <= mostValues)}
+        fields={fields.filter((field) => isGroup(field) && (search || field.values <= mostValues))}
         none="(none)"
-        pick={(field) => run(splitBy(asked, field))}
+        pick={split}
       />
     </>
   );

@@ -3,10 +3,11 @@ import type { SyntaxNode } from '@lezer/common';
 import { hasCalls } from '../../functions';
 import { parse } from '../../logql';
 import { rangeOps, rangeOpsIn } from '../../rangeops';
+import { local } from '../../time';
 import { bytes, number, seconds, short } from '../../units';
 import { isAge, losesUnit } from './ages';
 
-export type Unit = '' | 's' | 'ms' | 'us' | 'ns' | 'B' | '/s' | 'B/s';
+export type Unit = '' | 's' | 'ms' | 'us' | 'ns' | 'B' | '/s' | 'B/s' | 'ratio' | '%' | 'timestamp';
 
 // plain is a number that takes the unit of what it is combined with.
 const plain = null;
@@ -19,6 +20,9 @@ const endings: [RegExp, Unit][] = [
 
 // ofName is the unit that the name of a field says, as duration_ms and durationMs do.
 export const ofName = (name: string): Unit => endings.find(([end]) => end.test(name.replace(/([a-z])([A-Z])/g, '$1_$2').toLowerCase()))?.[1] ?? '';
+
+// unitNamed is the unit of a column of the store.
+export const unitNamed = (name: string): Unit => (name === 'ratio' || name === 'timestamp' ? name : ofName(`_${name}`));
 
 // ofRange is the unit of a function over a range of lines.
 function ofRange(node: SyntaxNode, fn: string, query: string): Unit {
@@ -63,6 +67,9 @@ export function countsLines(query: string): boolean {
 }
 
 export function unitOf(query: string): Unit {
+  // This is how the store writes share(…), and an alert has it in per cent.
+  const share = /^\(*(100 \* )?\(+sum.* or \(?0 \* sum.* \/ sum.*(\)|>= \d+)$/s.exec(query);
+  if (share) return share[1] ? '%' : 'ratio';
   const top = parse(query).topNode;
   return isAge(top, query) ? 's' : unit(top, query) ?? '';
 }
@@ -71,6 +78,9 @@ export function unitOf(query: string): Unit {
 export function written(v: number, unit: Unit, brief = false): string {
   if (!Number.isFinite(v)) return number(v);
   switch (unit) {
+    case 'ratio': return written(100 * v, '%');
+    case '%': return `${Number(v.toPrecision(v > 99.9 ? 7 : 3))} %`;
+    case 'timestamp': return local(v * 1e3);
     case 'B': return bytes(v);
     case 'B/s': return `${bytes(v)}/s`;
     case 's': return seconds(v);

@@ -6,6 +6,8 @@ import { Name } from '../../parts';
 import { SortHead, sortOf } from '../../sort';
 import { local } from '../../time';
 import { amend, param } from '../../url';
+import type { Asked } from '../asked';
+import { linesOfRow } from '../table/rowlines';
 import type { Shown } from '../shown';
 import type { Field } from '../fields/catalogue';
 import { Chart, colorOf, labelsOf, maxLines, seriesName } from './chart';
@@ -55,11 +57,11 @@ export function filled(all: Series[], start: number, end: number, step: number):
   return all.map((s) => { const there = new Map(s.values); return { ...s, values: times.map((t): [number, string] => [t, there.get(t) ?? '0']) }; });
 }
 
-interface Props { shown: Shown; fields: Field[]; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string) => void }
+interface Props { shown: Shown; fields: Field[]; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string, change?: Partial<Asked>) => void }
 
 // Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
 export function Metric({ shown, fields, was: other, compare, actions, panel, zoom, run }: Props) {
-  const { query, answer, start, end, step } = shown;
+  const { query, answer, start, end, step, search, column } = shown, groups = search?.pipes?.groups ?? [];
   const [copied, setCopied] = useState('');
   const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
   const sort = sortOf<By>(['name', ...heads.map(([by]) => by)], 'max'), picked = param('series');
@@ -80,16 +82,17 @@ export function Metric({ shown, fields, was: other, compare, actions, panel, zoo
     amend({ series: next.size === series.length ? '' : [...next].map((k) => keyOf(series[k])).join('\n') });
   };
   const head = (by: By, text: string, num: boolean) => <SortHead key={by} sort={sort} column={by} class={num ? 'num' : ''}>{text}</SortHead>;
-  const title = titleOf(query);
+  const grouped = groups.map((g) => g.name).join(' and '), title = column ? column.name + (grouped && ` by ${grouped}`) : titleOf(query);
+  const showLines = async (s: Series) => run(search ? await linesOfRow(search, groups.map((g) => s.metric[g.label!] ?? ''), shown) : linesOf(query, s), search ? { tab: 'lines' } : {});
   return (
     <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">
-      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}<Controls asked={shown.asked} fields={fields} run={run} />{compare}
+      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}<Controls shown={shown} fields={fields} run={run} />{compare}
         <button class="b quiet" title="Copy as a Grafana panel" onClick={() => panel().then((done) => { setCopied(done ? 'Copied' : 'Copy failed'); setTimeout(() => setCopied(''), 4000); })}><Icon name="layout-dashboard" /><span aria-live="polite">{copied || 'Panel'}</span></button>
         <Pick icon="download" label="Download" title="Download as CSV or JSON" pick={(form) => (form === 'csv' ? save('series.csv', 'text/csv', csv(series)) : save('series.json', 'application/json', JSON.stringify(series)))}><option value="csv">CSV</option><option value="json">JSON</option></Pick></header>
       <Chart series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
       {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series. The table lists {series.length > maxRows ? `the first ${maxRows}, and the download has ` : ''}all of them.</p>}
       <table class="values">
-        <thead><tr>{head('name', names.join(', ') || 'series', false)}{heads.filter(([by]) => by !== 'change' || was).map(([by, text]) => head(by, text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
+        <thead><tr>{head('name', names.map((n) => groups.find((g) => g.label === n)?.name ?? n).join(', ') || 'series', false)}{heads.filter(([by]) => by !== 'change' || was).map(([by, text]) => head(by, text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
         <tbody>
           {rows.slice(0, maxRows).map((r) => {
             const by = r.before === null ? null : change(r.mean, r.before);
@@ -99,7 +102,7 @@ export function Metric({ shown, fields, was: other, compare, actions, panel, zoo
                 <td><button class="series" aria-pressed={!only || only.has(r.i)} title={`${JSON.stringify(series[r.i].metric)}\nShow only this series. Click again to show all.`} onClick={(e) => pick(r.i, e.ctrlKey || e.metaKey)}><Name>{r.name}</Name></button></td>
                 {value(r.min)}{value(r.mean)}{value(r.max)}{value(r.last, local(r.at * 1e3))}
                 {by && <td class={`num ${by.up ? 'up' : 'quiet'}`}>{by.text}</td>}
-                <td class="num">{logPart(query) && <button class="b quiet" title="Show the lines of this series" data-adds={`→ ${linesOf(query, series[r.i])}`} onClick={() => run(linesOf(query, series[r.i]))}><Icon name="text-search" />Lines</button>}</td>
+                <td class="num">{(search || logPart(query)) && <button class="b quiet" title="Show the lines of this series" data-adds={search ? undefined : `→ ${linesOf(query, series[r.i])}`} onClick={() => showLines(series[r.i])}><Icon name="text-search" />Lines</button>}</td>
               </tr>
             );
           })}

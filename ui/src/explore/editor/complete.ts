@@ -58,7 +58,7 @@ const notWords = functions.filter((f) => !calls.includes(f) || f.label === 'vect
 async function words(text: string, scope: Scope, ctx: CompletionContext): Promise<CompletionResult> {
   const found = await termOptions(ctx.state.doc.sliceString(0, ctx.pos), scope).catch(() => ({ from: ctx.pos, options: [] }));
   const options = [...found.options, ...(ctx.explicit ? functions : notWords).filter((f) => f.label.startsWith(text)).map((f) => ({ ...f, section: { name: 'LogQL', rank: 1 } }))];
-  if (text.length > 2 && !/[=:<>"{(*]|(^|\s)(-|OR\b|NOT\b|AND\b)/.test(text)) {
+  if (text.length > 2 && !/[=:<>"{(*]|(^|\s)(-|\||OR\b|NOT\b|AND\b)/.test(text)) {
     const option = (label: string, search: string) => ({ label, detail: search, type: 'search', section: { name: 'Search', rank: 2 }, apply: whole(search) });
     options.push(...(/\s/.test(text) ? [option('Lines with all words', text), option('Lines with the phrase', phrase(text))] : [option('Lines with the word', text)]), ...patterns.get(text) ?? []);
     if (!patterns.has(text)) findPatterns(text, scope, ctx).catch(() => undefined);

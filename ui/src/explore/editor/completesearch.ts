@@ -6,6 +6,7 @@ import { selectorOf } from '../../logql';
 import { literal } from '../../search/write';
 import { accessNames } from '../fields/access';
 import { commonLabel } from '../services';
+import { pipeOptions } from './completepipes';
 import { once } from './once';
 import type { Scope } from './props';
 
@@ -55,21 +56,25 @@ const nameOption = (label: string, detail: string): Completion => ({
 
 // termOptions completes the term before the cursor.
 export async function termOptions(before: string, scope: Scope): Promise<CompletionResult> {
-  const [, name, operator, begun = ''] =
-    /(?:^|[\s(])-?@?(?:([\p{L}\p{M}\w.]+)(:?[<>]=?|:|!?=))?([^\s"()]*)$/u.exec(before) ?? [];
+  const word = /[\p{L}\p{M}\w.]*$/u.exec(before)![0];
+  const inPipe = pipeOptions(before.slice(0, before.length - word.length));
+  const [, name, operator = '', begun = ''] = inPipe
+    ? ['', '', '', word]
+    : (/(?:^|[\s(])-?@?(?:([\p{L}\p{M}\w.]+)(:?[<>]=?|:|!?=))?([^\s"()]*)$/u.exec(before) ?? []);
   const flat = (text: string) => text.toLowerCase().replaceAll('.', '_');
   const fitting = (options: Completion[]) => ({
     from: before.length - begun.length,
     filter: false,
     options: options
       .map((option) => [flat(option.label).indexOf(flat(begun)), option] as const)
-      .filter(([at]) => at >= 0)
+      .filter(([at, { label }]) => at >= 0 && !(inPipe && label === begun))
       .sort(([a], [b]) => Math.sign(a) - Math.sign(b))
       .slice(0, mostOptions)
       .map(([, option]) => option),
   });
   const inPhrase = before.replace(/\\./g, '').split('"').length % 2 === 0;
-  if (inPhrase || (!name && !begun && before)) return fitting([]);
+  if (inPhrase || (!inPipe && !name && !begun && before)) return fitting([]);
+  if (inPipe && inPipe !== 'fields') return fitting(inPipe);
   if (name) {
     const values = /[<>]/.test(operator) ? boundsOf(name) : await valuesOf(name.replaceAll('.', '_'), before, scope);
     const section = { name: `Values of ${name}`, rank: 0 };
@@ -77,10 +82,11 @@ export async function termOptions(before: string, scope: Scope): Promise<Complet
   }
   const { labels, fields } = await vocabulary(before, scope);
   const types = new Map([
-    ...accessNames.map((name) => [name, 'access logs'] as const),
+    ...[...accessNames, 'route'].map((name) => [name, 'access logs'] as const),
     ...['service', 'level', ...labels].map((label) => [label, 'label'] as const),
     ...(await fields()).map((field) => [nameOf(field), field.type] as const),
   ]);
+  if (inPipe) return fitting([...types].sort().map(([label, type]) => ({ ...nameOption(label, type), apply: label })));
   const errors = { label: anyError, detail: 'errors and worse', section: { name: 'Searches', rank: 1 } };
   return fitting([...[...types].map(([label, type]) => nameOption(label, type)), errors]);
 }

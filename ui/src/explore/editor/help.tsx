@@ -19,6 +19,11 @@ const searches: [what: string, text: string][] = [
   ['Nested fields and arrays', 'http.status:5xx items.sku:A-30'],
 ];
 
+const tables: [what: string, text: string][] = [
+  ['The share of errors', '* | stats count(), share(level>=error) by service'], ['Latency by route', 'route:* | stats p95(duration) as slow by route | sort slow desc'], ['A distribution', '* | histogram duration'],
+  ['The ten slowest requests', '* | sort duration desc | limit 10'], ['All lines of the failed requests', '*:in(level>=error | fields request_id, trace_id)'],
+];
+
 const keys: [what: string, keys: string[]][] = [
   ['Focus the query bar', ['/']], ['Run the query, or open the line', ['↵']], ['Autocomplete', ['Tab']], ['New line in the query', ['⇧ ↵']], ['Next line, previous line', ['J', 'K']], ['Show the trace', ['T']], ['Find a field', ['F']],
   ['Live tail', ['L']], ['Pause the tail', ['Space']], ['Close', ['Esc']], ['Help', ['?']],
@@ -32,10 +37,10 @@ export function Help({ query, run, close }: { query: string; run: (query: string
     <Panel label="Query help" title={<h2>Query help</h2>} close={close}>
       <div class="help">
         <p class="quiet">Type a search or LogQL. Clicks on values add filters to either. Click an example to run it.</p>
-        <h3>Search</h3>
-        <dl>{searches.map(([what, text]) => <div key={what}><dt>{what}</dt><dd><button onClick={() => run(text)}><code>{text}</code></button></dd></div>)}</dl>
-        <h3>LogQL</h3>
-        <dl>{examples(log, selector).map(([what, q]) => <div key={what}><dt>{what}</dt><dd><button onClick={() => run(q)}><code>{q}</code></button></dd></div>)}</dl>
+        {Object.entries({ Search: searches, 'Tables and pipes': tables, LogQL: examples(log, selector) }).map(([title, all]) => [
+          <h3 key={title}>{title}</h3>,
+          <dl key={`${title} list`}>{all.map(([what, q]) => <div key={what}><dt>{what}</dt><dd><button onClick={() => run(q)}><code>{q}</code></button></dd></div>)}</dl>,
+        ])}
         <h3>Keyboard shortcuts</h3>
         <dl class="keys">{keys.map(([what, all]) => <div key={what}><dt>{what}</dt><dd>{all.map((k) => <kbd key={k}>{k}</kbd>)}</dd></div>)}</dl>
         <label><input type="checkbox" checked={on} onChange={() => { setKeys(!on); setOn(!on); }} /> Enable single-key shortcuts</label>

@@ -2,6 +2,7 @@
 import { type Field as Detected, json, labelNames, ns, queryRange } from '../../api';
 import { addFirst, addStage, quote, selectorOf } from '../../logql';
 import { searchesIn, withoutSearches } from '../../search/refine';
+import { fieldText } from '../../search/write';
 import { ofName } from '../charts/measure';
 import { accessFields, accessNames, accessParser, onlyRequests } from './access';
 import { type Value, withParser } from './clicks';
@@ -27,6 +28,8 @@ export interface Field {
 export interface Catalogue {
   fields: Field[];
   warnings: string[];
+  // parts are the parts of requests that only a search can name, because these lines have no such field.
+  parts?: Field[];
 }
 
 // conversions has the numeric types, each with the function of LogQL that reads it.
@@ -56,6 +59,8 @@ export const clicked = ({ name, title, sources, stage }: Field, value = ''): Val
   path: title,
   stage,
 });
+
+export const pipeName = (field: Field) => fieldText(clicked(field));
 
 export const withParsers = (query: string, fields: Field[]) =>
   fields.flatMap((field) => field.sources.map((from) => ({ ...clicked(field), from }))).reduce(withParser, query);
@@ -213,5 +218,9 @@ export async function loadCatalogue(
   for (const member of members.flat()) if (!all.has(member.id)) all.set(member.id, member);
   const fields = [...all.values()].sort((a, b) => Number(isOdd(a)) - Number(isOdd(b)) || (a.title < b.title ? -1 : 1));
   signal.throwIfAborted();
-  return { fields: [...labels, ...fields], warnings: [...(whole?.warnings ?? []), ...warnings] };
+  const hasDuration = requests?.entries.some((entry) => entry.meta.request?.duration);
+  const parts = (requests?.entries.length ? ['route', ...(hasDuration ? ['duration'] : [])] : [])
+    .filter((name) => ![...labels, ...fields].some((field) => field.name === name))
+    .map((name): Field => ({ ...created(name), sources: ['access'], type: accessTypes[name] ?? 'string' }));
+  return { fields: [...labels, ...fields], parts, warnings: [...(whole?.warnings ?? []), ...warnings] };
 }

@@ -2,7 +2,8 @@
 import type { Entry } from '../../api';
 import { quote } from '../../logql';
 import { copy as copyText } from '../../saved/copy';
-import { phrase } from '../../search/write';
+import { fieldText, labelTerm, phrase, termOf } from '../../search/write';
+import services from '../../servicelabels.json';
 import { plain } from '../lines/ansi';
 import { accessFields } from './access';
 import { conversion, countBy, countText, draw, filterText, filterValue, isIdentifier, parserStage, titleOf, valuesOf, valueStage, type Op, type Value } from './clicks';
@@ -16,6 +17,11 @@ export interface Acts {
   // the parsers that the LogQL needs beyond the value's own. adds is the text that filter would write, for data-adds.
   filter: (op: Op, by: Value | string | Value[], prepare?: (query: string) => string) => void;
   adds: (op: Op, by: Value | string) => string;
+  // terms is set while the bar holds a search. pipe then runs it with other pipes, and perhaps with other terms.
+  terms?: string[];
+  pipe: (pipes: string, tab?: string, terms?: string[]) => void;
+  // sortBy lists the lines with the highest values of a field, given its names in the address and in a pipe.
+  sortBy: (id: string, name: string) => void;
   // follow looks for an identifier in the lines of all services.
   follow: (id: string) => void;
   columns: string[];
@@ -45,6 +51,19 @@ function follow(value: string, acts: Acts): Choice[] {
   return isIdentifier(value) ? [{ text: 'Search all services for this ID', icon: 'waypoints', code: phrase(value), act: () => acts.follow(value) }] : [];
 }
 
+// chartOfSearch is a choice that draws some pipes. The lines of one request would be a single point, so the service
+// that wrote the value takes the place of an ID.
+function chartOfSearch(e: Entry, { terms = [], pipe }: Acts, pipes: string, more = '') {
+  const kept = terms.filter((term) => !isIdentifier(term.replace(/^[\w.]+:|"/g, ''))), label = services.find((s) => e.labels[s]);
+  const service = kept.length < terms.length && label ? labelTerm(label, e.labels[label]) : '';
+  return { code: `| ${pipes}`, act: () => pipe(pipes, 'chart', [...kept, service, more]) };
+}
+
+// counting is the choice that counts the lines by a value over time.
+export const counting = (e: Entry, v: Value, acts: Acts) => (acts.terms
+  ? chartOfSearch(e, acts, `top 10 ${fieldText(v)}`, v.from === 'label' || v.from === 'metadata' ? '' : `${fieldText(v)}:*`)
+  : { code: `sum by (${v.name}) (count_over_time(…))`, act: () => acts.apply((q) => countBy(q, v, e)) });
+
 function filters(e: Entry, v: Value, acts: Acts): Choice[] {
   const number = conversion(v.value), { apply } = acts;
   // A field of an access log keeps its unit when the query has parsed it already.
@@ -53,8 +72,8 @@ function filters(e: Entry, v: Value, acts: Acts): Choice[] {
     filterChoice('equal', `Filter for ${titleOf(v)} = ${short(v.value)}`, '=', v, acts),
     filterChoice('equal-not', `Filter out ${titleOf(v)} = ${short(v.value)}`, '!=', v, acts),
     ...(number === null ? [] : [filterChoice('chevron-right', `Greater than ${v.value}`, '>', compared, acts), filterChoice('chevron-left', `Less than ${v.value}`, '<', compared, acts)]),
-    { icon: 'chart-column', text: `Count by ${titleOf(v)} over time`, code: `sum by (${v.name}) (count_over_time(…))`, act: () => apply((q) => countBy(q, v, e)) },
-    ...(number === null ? [] : [{ icon: 'chart-line' as const, text: `Chart ${titleOf(v)} over time`, code: `avg_over_time(… | unwrap ${number ? `${number}(${v.name})` : v.name})`, act: () => apply((q) => draw(q, v, e)) }]),
+    { icon: 'chart-column', text: `Count by ${titleOf(v)} over time`, ...counting(e, v, acts) },
+    ...(number === null ? [] : [{ icon: 'chart-line' as const, text: `Chart ${titleOf(v)} over time`, code: `avg_over_time(… | unwrap ${number ? `${number}(${v.name})` : v.name})`, act: () => apply((q) => draw(q, v, e)), ...(acts.terms && chartOfSearch(e, acts, `stats avg(${fieldText(v)})`)) }]),
   ];
 }
 
@@ -75,7 +94,7 @@ export function wordChoices(e: Entry, word: string, acts: Acts): Choice[] {
     ...(field ? filters(e, field, acts) : []),
     filterChoice('search', `Filter for “${short(word)}”`, '=', word, acts),
     filterChoice('equal-not', `Filter out “${short(word)}”`, '!=', word, acts),
-    { icon: 'chart-column', text: 'Count matching lines over time', code: 'sum(count_over_time(…))', act: () => apply((q) => countText(q, word)) },
+    { icon: 'chart-column', text: 'Count matching lines over time', code: acts.terms ? '| stats count()' : 'sum(count_over_time(…))', act: () => (acts.terms ? acts.pipe('stats count()', 'chart', [...acts.terms, termOf('=', word)]) : apply((q) => countText(q, word))) },
     { icon: 'copy', text: 'Copy word', act: () => copy(word) },
   ];
 }

@@ -86,7 +86,7 @@ function Item({ field, log, scope, find, open, turn, acts, leave }: ItemProps) {
   return (
     <li>
       <button class="fh" aria-expanded={open} title={field.title} onClick={turn}><Icon name="chevron-right" /><span class="cut">{field.title}</span><span class="num" title="Unique values in the time range">{total ? count(total) : ''}</span></button>
-      {open && (measure ? <Numbers log={log} field={field} scope={scope} run={(q) => acts.apply(() => q)} leave={leave} /> : <TopValues field={field} loaded={loaded} find={named ? '' : find} acts={acts} leave={leave} />)}
+      {open && (measure ? <Numbers log={log} field={field} scope={scope} acts={acts} leave={leave} /> : <TopValues field={field} loaded={loaded} find={named ? '' : find} acts={acts} leave={leave} />)}
     </li>
   );
 }

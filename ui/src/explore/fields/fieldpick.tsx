@@ -13,6 +13,9 @@ export interface Scope {
 // All parts of the page show the same answer, so they share the latest request.
 let latest: { key: string; stop: AbortController; labels: Promise<Field[]>; all: Promise<Catalogue> } | undefined;
 
+// knownFields returns the catalogue of a log query if the page has asked for it anyway.
+export const knownFields = (log: string) => (latest?.key.endsWith(` ${log}`) ? latest.all : undefined);
+
 // useFields loads the catalogue of a log query. The labels come first. Without a query it has the labels of all streams.
 export function useFields(log: string, { start, end, tag }: Scope) {
   const key = `${tag} ${log}`;

@@ -114,7 +114,7 @@ export function valueOf(e: Entry, name: string): string {
   const known = e.meta.parsed?.[name] ?? e.meta.structuredMetadata?.[name] ?? e.labels[name];
   if (known !== undefined) return known;
   const { nodes, arrays } = fieldsIn(e), own = name.replace(/_extracted$/, '');
-  return pairsIn(e).get(own) ?? arrays.get(own)?.join(', ') ?? accessFields(e).get(name) ?? nodes.find((n) => n.path === own)?.value ?? '';
+  return pairsIn(e).get(own) ?? arrays.get(own)?.join(', ') ?? accessFields(e).get(name) ?? nodes.find((n) => n.path === own)?.value ?? (name === 'duration' ? e.meta.meaning?.duration?.value : e.meta.structuredMetadata?.[name.replaceAll('.', '_')]) ?? '';
 }
 
 // namesOf lists all that an entry has a value for.

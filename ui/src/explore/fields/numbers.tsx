@@ -1,13 +1,14 @@
 import { queryRange } from '../../api';
 import { Icon } from '../../icons/icon';
 import { Spark } from '../../parts';
+import { onlySelector } from '../../search/terms';
 import { niceStep } from '../../time';
 import { aggregate, type Figure, figures } from '../charts/figures';
 import { unitOf, written } from '../charts/measure';
 import { Note, useLoad, Waiting } from '../load';
-import { showLargest } from '../table/address';
 import { loadNumber, whole } from '../table/groups';
-import { type Field, unwrapped } from './catalogue';
+import { type Field, pipeName, unwrapped } from './catalogue';
+import type { Acts } from './choices';
 import type { Scope } from './fieldpick';
 
 const listed: Figure[] = ['min', 'avg', 'p50', 'p95', 'p99', 'max'];
@@ -16,13 +17,13 @@ interface Props {
   log: string;
   field: Field;
   scope: Scope;
-  run: (query: string) => void;
+  acts: Acts;
   // leave is called when a click has changed the results.
   leave: () => void;
 }
 
 // Numbers summarizes a field over the whole time range, and shows the course of its p95. A click draws a figure.
-export function Numbers({ log, field, scope, run, leave }: Props) {
+export function Numbers({ log, field, scope, acts, leave }: Props) {
   const { start, end } = scope;
   const samples = unwrapped(log, field);
   const query = (figure: Figure, range = '[$__step]') => aggregate(figure, `${samples} ${range}`);
@@ -45,8 +46,15 @@ export function Numbers({ log, field, scope, run, leave }: Props) {
   const { course, values } = loaded.data;
   if (Number.isNaN(values[0])) return <p class="quiet">No values.</p>;
   const unit = unitOf(query('max', '[1m]'));
+  const name = pipeName(field);
   const sort = () => {
-    showLargest(field.id);
+    acts.sortBy(field.id, name);
+    leave();
+  };
+  // LogQL has no histograms, but a selector alone also begins a search.
+  const terms = acts.terms ?? (onlySelector(log) ? [log] : undefined);
+  const histogram = () => {
+    acts.pipe(`histogram ${name}`, 'lines', terms);
     leave();
   };
   return (
@@ -56,8 +64,10 @@ export function Numbers({ log, field, scope, run, leave }: Props) {
           <button
             type="button"
             title={`Show the ${figures[figure].toLowerCase()} of ${field.title} over time`}
-            data-adds={`→ ${query(figure)}`}
-            onClick={() => run(query(figure))}
+            data-adds={acts.terms ? `| stats ${figure}(${name})` : `→ ${query(figure)}`}
+            onClick={() =>
+              acts.terms ? acts.pipe(`stats ${figure}(${name})`, 'chart') : acts.apply(() => query(figure))
+            }
           >
             <Icon name="chart-line" />
             {figures[figure]}
@@ -74,6 +84,14 @@ export function Numbers({ log, field, scope, run, leave }: Props) {
           {/^[mun]?s$/.test(unit) ? 'Slowest first' : 'Highest first'}
         </button>
       </li>
+      {terms && (
+        <li>
+          <button type="button" onClick={histogram}>
+            <Icon name="chart-column" />
+            Histogram
+          </button>
+        </li>
+      )}
     </ul>
   );
 }

@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks';
-import { queryRange } from '../../api';
+import { queryRange, type Times } from '../../api';
 import { Icon } from '../../icons/icon';
 import { onlyErrors } from '../../level';
 import { addFirst, addMatcher, quote } from '../../logql';
 import { count, short } from '../../units';
 import { Note, useLoad, Waiting } from '../load';
 import { showTable } from '../table/address';
-import { counted, loadGroups, loadNumber, type Times } from '../table/groups';
-import { clicked, type Field, isGroup, isLabel, withParsers } from './catalogue';
+import { counted, loadGroups, loadNumber } from '../table/groups';
+import { clicked, type Field, isGroup, isLabel, pipeName, withParsers } from './catalogue';
 import type { Acts } from './choices';
 import type { Scope } from './fieldpick';
 
@@ -98,7 +98,8 @@ export function TopValues({ field, loaded, find, acts, leave }: Props) {
     onClick: () => acts.filter(op, clicked(field, value), (query) => query && withParsers(query, [field])),
   });
   const table = () => {
-    showTable({ by: field.id, sort: '' });
+    if (acts.terms) acts.pipe(`stats count() by ${pipeName(field)} | sort count() desc`);
+    else showTable({ by: field.id, sort: '' });
     leave();
   };
   return (

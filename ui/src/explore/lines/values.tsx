@@ -5,8 +5,8 @@ import { Icon, type IconName } from '../../icons/icon';
 import { quote } from '../../logql';
 import { Name } from '../../parts';
 import { count } from '../../units';
-import { type Acts, valueChoices } from '../fields/choices';
-import { countBy, titleOf, type Value, valuesOf } from '../fields/clicks';
+import { type Acts, counting, valueChoices } from '../fields/choices';
+import { titleOf, type Value, valuesOf } from '../fields/clicks';
 import { fieldsIn, isSpelled, searched } from '../fields/fields';
 import type { Choice } from '../menu';
 import { plain } from './ansi';
@@ -148,7 +148,7 @@ function Cell({ field, entry, acts, find, offer }: Props & { field: Value }) {
           'aria-pressed': acts.columns.includes(titleOf(field)),
         })}
         {button('chart-column', `Count by ${path} over time`, `Count by ${path}`, () =>
-          acts.apply((q) => countBy(q, field, entry)),
+          counting(entry, field, acts).act(),
         )}
       </span>
     </td>

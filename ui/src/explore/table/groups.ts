@@ -1,12 +1,7 @@
 // Counts and other numbers of a whole time range, for each combination of the values of some fields.
-import { json, type Labels, ns } from '../../api';
+import { json, type Labels, ns, type Times } from '../../api';
 import { lengthOf } from '../../instants';
 import { withoutErrors } from '../fields/catalogue';
-
-export interface Times {
-  start: number;
-  end: number;
-}
 
 // whole is the range that has just the lines of a log query. A range of LogQL lacks its first instant and has its last
 // one, and a log query has it the other way round. An offset of a nanosecond makes them equal.
@@ -22,11 +17,11 @@ interface Answer {
   warnings?: string[];
 }
 
-const instant = (query: string, { end }: Times, signal: AbortSignal, tags = 'Source=ui') =>
+const instant = (query: string, { end }: Times, signal?: AbortSignal, tags = 'Source=ui') =>
   json<Answer>('/loki/api/v1/query', { query, time: ns(end) }, signal, tags);
 
 // loadNumber evaluates a query of one series at the end of the range. It returns NaN if there is no series.
-export const loadNumber = async (query: string, times: Times, signal: AbortSignal, tags?: string) =>
+export const loadNumber = async (query: string, times: Times, signal?: AbortSignal, tags?: string) =>
   Number((await instant(query, times, signal, tags)).data.result[0]?.value[1]);
 
 export interface Group {

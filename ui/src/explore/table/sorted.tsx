@@ -10,16 +10,20 @@ import './table.css';
 
 const mostLines = 100;
 
-interface Props extends Pick<ComponentProps<typeof LogList>, 'settings' | 'change' | 'open' | 'show'> {
+interface ListProps extends Pick<ComponentProps<typeof LogList>, 'settings' | 'change' | 'open' | 'show' | 'sortBy'> {
   log: string;
+}
+
+interface Props extends ListProps {
   scope: Scope;
   field: Field;
   // listed tells the page through which lines the keys and the buttons of an open line go.
   listed: (entries?: Entry[]) => void;
 }
 
-// Sorted lists the lines with the largest values of a field, which stands in the first column.
-export function Sorted({ log, scope, field, listed, settings, change, open, show }: Props) {
+// Sorted lists the lines of LogQL with the largest values of a field.
+export function Sorted({ scope, field, listed, ...list }: Props) {
+  const { log } = list;
   const { data, error, loading } = useLoad(
     async (signal) => {
       const params = { query: withNumbers(log, field), sort: converted(field), limit: mostLines };
@@ -37,11 +41,6 @@ export function Sorted({ log, scope, field, listed, settings, change, open, show
     listed(data?.entries);
     return () => listed();
   }, [data]);
-  const own = (name: string) => name !== field.name || settings.columns.includes(name);
-  const withColumn = useMemo(
-    () => ({ ...settings, columns: [...new Set([field.name, ...settings.columns])] }),
-    [settings, field.name],
-  );
   if (error) return <Notice kind="bad">The lines could not be sorted: {error}</Notice>;
   if (!data) return <Waiting rows={16} />;
   const { entries, warnings } = data;
@@ -53,11 +52,32 @@ export function Sorted({ log, scope, field, listed, settings, change, open, show
           {warning}
         </Notice>
       ))}
+      <SortedList {...list} entries={entries} field={field} cut={data.cut} end="highest" />
+    </>
+  );
+}
+
+interface Found {
+  entries: Entry[];
+  field: Pick<Field, 'name' | 'title'>;
+  cut: boolean;
+  end: 'highest' | 'lowest';
+}
+
+// SortedList shows lines that are sorted by a field, which stands in the first column.
+export function SortedList({ log, entries, field, cut, end, settings, change, open, show, sortBy }: ListProps & Found) {
+  const own = (name: string) => name !== field.name || settings.columns.includes(name);
+  const withColumn = useMemo(
+    () => ({ ...settings, columns: [...new Set([field.name, ...settings.columns])] }),
+    [settings, field.name],
+  );
+  return (
+    <>
       <p class="extent quiet" role="status">
-        {entries.length === mostLines
-          ? `The ${mostLines} lines with the highest ${field.title} in the whole time range.`
+        {cut
+          ? `The ${entries.length > 1 ? `${entries.length} lines` : 'line'} with the ${end} ${field.title} in the whole time range.`
           : entries.length
-            ? `All lines with a number in ${field.title}, the highest first.`
+            ? `All lines with a number in ${field.title}, the ${end} first.`
             : `No matching lines have a number in ${field.title}.`}
       </p>
       {entries.length > 0 && (
@@ -69,6 +89,7 @@ export function Sorted({ log, scope, field, listed, settings, change, open, show
           marked=""
           open={open}
           show={show}
+          sortBy={sortBy}
         />
       )}
     </>

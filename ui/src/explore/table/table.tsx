@@ -1,18 +1,19 @@
 import { useRef } from 'preact/hooks';
-import { Icon } from '../../icons/icon';
+import type { Cell } from '../../api';
 import { Loading, Notice } from '../../parts';
-import { SortHead, sortOf } from '../../sort';
-import { shown } from '../../text';
+import { sortOf } from '../../sort';
 import { count } from '../../units';
 import { aggregate, type Figure, figures } from '../charts/figures';
-import { unitOf, written } from '../charts/measure';
+import { unitOf } from '../charts/measure';
 import { clicked, type Field, isGroup, isNumber, unwrapped, withParsers } from '../fields/catalogue';
 import type { Acts } from '../fields/choices';
 import { FieldPick, type Scope } from '../fields/fieldpick';
 import { useLoad, Waiting } from '../load';
 import { showTable, view } from './address';
+import { Grid, type Head, Removable, SaveTable, saveTable } from './grid';
 import { counted, type Group, groupingBy, loadGroups, whole } from './groups';
-import './table.css';
+
+export { PipedTable } from './piped';
 
 const summaries: Figure[] = ['avg', 'p50', 'p95', 'p99', 'max', 'sum'];
 const titles: Record<string, string> = { count: 'Count', ...figures };
@@ -23,7 +24,7 @@ interface Props {
   acts: Acts;
 }
 
-// Table groups all lines of the time range by fields. The address says by which.
+// Table groups all lines of LogQL in the time range by fields. The address says by which.
 export function Table({ fields, ...props }: Props & { fields: Field[] }) {
   const asked = view();
   const ids = [...new Set(asked.by.split(',').filter(Boolean))];
@@ -35,16 +36,12 @@ export function Table({ fields, ...props }: Props & { fields: Field[] }) {
     <>
       <div class="tools grouping">
         {by.map((field) => (
-          <button
+          <Removable
             key={field.id}
-            type="button"
-            class="b"
-            aria-label={`Remove the grouping by ${field.title}`}
-            onClick={() => group(by.filter((other) => other !== field))}
-          >
-            {field.title}
-            <Icon name="x" />
-          </button>
+            what="grouping by"
+            name={field.title}
+            remove={() => group(by.filter((other) => other !== field))}
+          />
         ))}
         <FieldPick
           icon="plus"
@@ -100,10 +97,15 @@ function Rows({ log, scope, acts, by, of }: Props & { by: Field[]; of?: Field })
     (a, b) => lacks(a) - lacks(b) || (down ? -1 : 1) * compare(a, b) || byText(a.values.join(), b.values.join()),
   );
   const unit = of ? unitOf(columns.max) : '';
-  const filter = ({ values }: Group) =>
+  const heads = keys.map(
+    (key, i): Head =>
+      by[i] ? { key, title: by[i].title } : { key, title: titles[key], unit: key === 'count' ? '' : unit },
+  );
+  const cells = rows.map((row) => [...row.values, ...Object.keys(columns).map((key) => row.numbers[key] ?? null)]);
+  const filter = (values: Cell[]) =>
     acts.filter(
       '=',
-      by.map((field, i) => clicked(field, values[i])),
+      by.map((field, i) => clicked(field, String(values[i]))),
       (query) => withParsers(query, by),
     );
   return (
@@ -120,39 +122,9 @@ function Rows({ log, scope, acts, by, of }: Props & { by: Field[]; of?: Field })
           : by.length
             ? `${rows.length} ${rows.length === 1 ? 'group' : 'groups'} in the whole time range. Click a row to see its lines.`
             : 'Choose a field under “Group by” to get a row for each of its values.'}
+        <SaveTable act={() => saveTable(heads, cells, cut.current || data.warnings.length > 0)} />
       </p>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must reach a region that scrolls. */}
-      <section class="scroll groups" tabIndex={0} aria-label="Table" aria-busy={loading}>
-        <table>
-          <thead>
-            <tr>
-              {keys.map((key, i) => (
-                <SortHead key={key} sort={sort} column={key} class={by[i] ? '' : 'num'}>
-                  {by[i]?.title ?? titles[key]}
-                </SortHead>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map((row) => (
-              <tr key={JSON.stringify(row.values)} onClick={() => by.length && filter(row)}>
-                {row.values.map((value, i) => (
-                  <td key={names[i]} title={value}>
-                    <button type="button" class={value ? 'cut' : 'quiet'} tabIndex={i ? -1 : 0}>
-                      {shown(value) || '(none)'}
-                    </button>
-                  </td>
-                ))}
-                {Object.keys(columns).map((key) => (
-                  <td key={key} class="num" title={String(row.numbers[key] ?? '')}>
-                    {key in row.numbers ? written(row.numbers[key], key === 'count' ? '' : unit) : '–'}
-                  </td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </section>
+      <Grid heads={heads} rows={cells} sort={sort} busy={loading} pick={by.length ? filter : undefined} />
     </>
   );
 }

@@ -1,0 +1,333 @@
+// Everyday questions by clicks, which write a search with pipes. Each task has its number of clicks; the choice from a
+// list counts as two. All expected figures are computed here from the lines.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { look } from './axe.mjs';
+import { find, nano, newPage, open, push, store } from './browser.mjs';
+import { source } from './source.mjs';
+
+const { count, seconds } = await source('units.ts');
+const { queryOf, searchOfRule } = await source('saved/figure.ts');
+const page = await newPage({ permissions: ['clipboard-read', 'clipboard-write'] });
+const to = Math.floor(Date.now() / 60e3) * 60e3;
+const from = to - 3600e3;
+
+const requests = Array.from({ length: 2370 }, (_, i) => ({
+  id: `${(0x10000000 + i * 7919).toString(16)}-0000-4000-8000-${String(i).padStart(12, '0')}`,
+  customer: ['acme', 'acme', 'globex', '=initech'][i % 4],
+  route: i % 3 ? '/products/<_>' : '/pay',
+  path: i % 3 ? `/products/${i}` : '/pay',
+  failed: i % 4 === 2 && i < 1216,
+  took: (((i * 7919) % 2370) + 1) / 1000,
+}));
+const failed = requests.filter((r) => r.failed);
+
+before(async () => {
+  const stream = (service_name, line) =>
+    push(
+      { service_name },
+      requests.map((r, i) => [nano(from + i * 1500), line(r, i)]),
+    );
+  await stream('api', ({ id, customer, failed }, i) =>
+    JSON.stringify({ level: failed ? 'error' : 'info', msg: 'handled', customer, req: { id }, user: `u${i % 700}` }),
+  );
+  // The proxy has the ID without a name.
+  await stream(
+    'proxy',
+    (r) => `10.0.0.1 - - [-] "GET ${r.path} HTTP/1.1" 200 15 "-" "curl" rt=${r.took.toFixed(3)} ${r.id}`,
+  );
+  await push({ service_name: 'night' }, [
+    [nano(from), '{"level":"error","tags":["a","b"]}'],
+    [nano(from + 1), '{"tags":"b"}'],
+  ]);
+  await push({ job: 'backup' }, [[nano(to - 30 * 3600e3), 'job finished']]);
+  await push({ job: 'report' }, [[nano(to - 5 * 3600e3), 'job finished']]);
+});
+await page.addInitScript(() => location.protocol === 'http:' && localStorage.clear());
+const longAddresses = [];
+page.on('request', (request) => request.url().length > 8000 && longAddresses.push(request.url().slice(0, 100)));
+
+let clicks = 0;
+const form = page.locator('.sidepanel');
+const button = (name) => page.getByRole('button', { name, exact: true });
+const input = (label) => page.getByLabel(label, { exact: true });
+const typed = () => new URLSearchParams(page.url().split('?')[1]).get('q');
+const summary = (n) => page.locator('.summary', { hasText: RegExp(`(^|of )${count(n)} lines?`) }).waitFor();
+const rows = () =>
+  page.locator('.groups tbody tr').evaluateAll((all) =>
+    all.map((tr) =>
+      [...tr.cells]
+        .map((td) => td.textContent)
+        .join(' ')
+        .trim(),
+    ),
+  );
+
+async function begin(search, params) {
+  await open(page, find(search, { from, to, ...params }));
+  await page.locator('.lvl, .empty, .metric').first().waitFor();
+  clicks = 0;
+}
+async function click(locator) {
+  clicks++;
+  await locator.click();
+}
+async function choose(label, option) {
+  clicks += 2;
+  await input(label).selectOption(option);
+}
+async function fill(label, text) {
+  clicks++;
+  await input(label).fill(text);
+}
+
+// becomes waits until a function returns a value.
+async function becomes(read, want) {
+  const deadline = Date.now() + Number(process.env.UI_TIMEOUT_MS ?? 60e3);
+  while (JSON.stringify(await read()) !== JSON.stringify(want) && Date.now() < deadline) await sleep(50);
+  assert.deepEqual(await read(), want);
+}
+
+async function downloaded() {
+  const [file] = await Promise.all([page.waitForEvent('download'), button('CSV').click()]);
+  return readFileSync(await file.path(), 'utf8')
+    .slice(1)
+    .trim()
+    .split('\n');
+}
+
+async function delivered(name) {
+  const alerts = await (await fetch(`${process.env.ALERTMANAGER_URL}/api/v2/alerts`)).json();
+  return alerts.filter((alert) => alert.labels.alertname === name);
+}
+
+test('the share of errors by customer, its file, its panel and its lines', async () => {
+  await begin('service:api');
+  await click(page.getByTitle('Group by customer in a table'));
+  await choose('Function', 'Share of errors');
+  await becomes(rows, ['acme 1,186 0 %', '=initech 592 0 %', 'globex 592 51.4 %']);
+  assert.equal(typed(), 'service:api | stats count(), share(level>=error) by customer | sort count() desc');
+  assert.equal(clicks, 3);
+
+  await page.locator('.groups th').getByRole('button', { name: 'share' }).click();
+  await becomes(async () => (await rows())[0], 'globex 592 51.4 %');
+  assert.deepEqual(await downloaded(), [
+    'customer,count(),share(level>=error)',
+    `globex,592,${failed.length / 592}`,
+    "'=initech,592,0",
+    'acme,1186,0',
+  ]);
+  await button('Show LogQL').click();
+  await becomes(() => page.locator('.logql code').count(), 2);
+  assert.deepEqual(await look(page, 'pipes-share'), []);
+  await button('Save or share').click();
+  await button('Copy as Grafana panel').click();
+  await page.getByText('Panel copied.').waitFor();
+  const panel = JSON.parse(await page.evaluate(() => navigator.clipboard.readText()));
+  assert.deepEqual(
+    panel.targets.map(({ expr }) => expr.match(/\[\$__auto\]/g).length),
+    [1, 3],
+  );
+  assert.equal(panel.fieldConfig.overrides[1].properties[0].value, 'percentunit');
+  await page.keyboard.press('Escape');
+
+  await page.locator('.groups').getByRole('button', { name: 'globex' }).press('Enter');
+  await summary(592);
+  assert.equal(typed(), 'service:api customer:globex');
+});
+
+test('p95 by route, as a table, as a chart, and on the first page', async () => {
+  await begin('service:proxy');
+  await click(page.getByRole('tab', { name: 'Table' }));
+  await choose('Group by', 'route');
+  await button('Remove the grouping by route').waitFor();
+  await choose('Percentiles of', 'duration');
+  const want = ['/products/<_>', '/pay'].map((route) => {
+    const all = requests.flatMap((r) => (r.route === route ? r.took : [])).sort((a, b) => a - b);
+    const at = (rank) => all[Math.floor(rank)] * (1 - (rank % 1)) + all[Math.ceil(rank)] * (rank % 1);
+    return [route, count(all.length), ...[0.5, 0.95, 0.99].map((q) => seconds(at(q * (all.length - 1))))].join(' ');
+  });
+  await becomes(rows, want);
+  assert.equal(clicks, 5);
+
+  await button('Chart').click();
+  await choose('Column', 'p95(duration)');
+  await page.getByRole('heading', { name: 'p95(duration) by route' }).waitFor();
+  await choose('Function', 'Maximum');
+  await page.getByRole('heading', { name: 'max(duration) by route' }).waitFor();
+  assert.equal(await page.locator('.values td:nth-child(4)').first().textContent(), '2.37 s');
+  assert.deepEqual(await look(page, 'pipes-chart'), []);
+  await button('Save or share').click();
+  await input('Save this query as').fill('Slowest');
+  await button('Save for the team').click();
+  await page.getByText('Saved for the team.').waitFor();
+  await open(page, `services?from=${from}&to=${to}`);
+  await page.locator('.panels .legend li', { hasText: /^\/pay[\d.]+ m?s$/ }).waitFor();
+});
+
+test('a percentile of a field and a split write a short search', async () => {
+  await begin('service:proxy');
+  await page.locator('.fh[title="duration"]').click();
+  await page.getByRole('button', { name: /^p99/ }).click();
+  await choose('Split by', 'route');
+  await page.getByRole('heading', { name: 'p99(duration) by route' }).waitFor();
+  assert.equal(typed(), 'service:proxy | stats p99(duration) by route');
+  await page.locator('.values tr', { hasText: '/pay' }).getByRole('button', { name: 'Lines' }).click();
+  await summary(790);
+});
+
+test('a histogram of latency, and the lines of a bar', async () => {
+  await begin('service:proxy');
+  await click(page.locator('.fh[title="duration"]'));
+  await click(button('Histogram'));
+  await becomes(async () => (await rows()).slice(0, 2), ['0 s 100 ms 99', '100 ms 200 ms 100']);
+  assert.deepEqual([typed(), clicks], ['service:proxy | histogram duration', 2]);
+  assert.deepEqual(await look(page, 'pipes-histogram'), []);
+  await page.locator('.bucket i').last().click();
+  await summary(71);
+  assert.equal(typed(), 'service:proxy duration:[2.3s TO 2.4s}');
+});
+
+test('the ten slowest requests', async () => {
+  await begin('service:proxy');
+  await choose('Sort by', 'duration');
+  const slowest = requests.map((r) => r.took.toFixed(3)).sort((a, b) => b - a);
+  await becomes(async () => (await page.locator('.row .cell').allTextContents()).slice(0, 10), slowest.slice(0, 10));
+  assert.deepEqual([typed(), clicks], ['service:proxy | sort duration desc', 2]);
+  await choose('Sort by', 'Time');
+  assert.equal(typed(), 'service:proxy');
+});
+
+test('all lines of the failed requests, which neither a tail nor an alert takes', async () => {
+  await begin('service:api level>=error');
+  await click(button('Whole requests'));
+  await summary(2 * failed.length);
+  assert.deepEqual([typed(), clicks], ['*:in(service:api level>=error | fields req_id)', 1]);
+  await page.getByTitle(`Filter for service_name="proxy": ${failed.length} lines`).waitFor();
+  assert.deepEqual(longAddresses, []);
+  assert.deepEqual(await look(page, 'pipes-requests'), []);
+  await button('Live').click();
+  await page.getByText('takes its values from one time range').waitFor();
+  await button('Alert').click();
+  await form.getByText('takes its values from one time range').waitFor();
+  assert.ok(await button('Save rule').isDisabled());
+});
+
+test('more groups than a query returns are ranked, drawn and downloaded', async () => {
+  await begin('service:api | stats count() by user');
+  await page.getByText('200 of 700 groups').waitFor();
+  assert.equal((await downloaded()).length, 701);
+  await page.locator('.groups th').getByRole('button', { name: 'user' }).click();
+  await page.locator('.groups th[aria-sort=ascending] button').click();
+  await becomes(async () => (await rows())[0], 'u99 4');
+  await button('Chart').click();
+  await page.getByText('The chart has only the 50 first groups.').waitFor();
+  await begin('{service_name="api"} | top 1 customer', { tab: 'chart' });
+  assert.deepEqual(await page.locator('.values .series').allTextContents(), ['acme']);
+});
+
+test('a row leads to its own lines where a term would find more', async () => {
+  await begin('service:night | top tags');
+  await button('b').click();
+  await summary(1);
+  assert.match(typed(), /\| tags="b"$/);
+});
+
+test('the keyboard alone completes pipes, functions, fields and columns', async () => {
+  await begin('service:api');
+  await page.locator('.cm-content').focus();
+  await page.keyboard.press('End');
+  for (const [keys, option] of [
+    [' | st', 'stats'],
+    ['count_', 'count_uniq'],
+    ['us', 'user'],
+    [') by cus', 'customer'],
+    [' | so', 'sort'],
+    ['coun', 'count_uniq(user)'],
+  ]) {
+    await page.keyboard.type(keys);
+    await becomes(() => page.locator('.cm-completionLabel').first().textContent(), option);
+    await page.keyboard.press('Tab');
+  }
+  await page.keyboard.press('Enter');
+  await becomes(typed, 'service:api | stats count_uniq(user) by customer | sort count_uniq(user)');
+  await becomes(rows, ['=initech 175', 'globex 175', 'acme 350']);
+});
+
+test('a ratio becomes an alert for each service with enough lines, and opens again', async () => {
+  await begin('* | stats count(), share(level>=error) by service');
+  await click(button('Alert'));
+  await fill('Threshold (% over 5m)', '5');
+  await fill('Window', '150m');
+  await fill('Least number of lines in the window', '20');
+  await fill('Labels', 'team=shop');
+  await form.getByText(/^It would have fired once above 5 % for api,/).waitFor();
+  assert.deepEqual(await look(page, 'pipes-ratio'), []);
+  await click(button('Save rule'));
+  assert.equal(clicks, 6);
+  const alerts = async () =>
+    (await delivered('ErrorShareHigh')).map((a) => [
+      a.labels.team,
+      a.annotations.summary,
+      /"error"/.test(a.annotations.lines),
+    ]);
+  await becomes(alerts, [['shop', 'ErrorShareHigh in api: expected at most 5 % over 150m, found 12.8 %', true]]);
+
+  const search = '* | stats share(level>=error) by service';
+  await open(page, 'alerts');
+  await becomes(() => page.locator('.watched code').textContent(), search);
+  await button('Edit ErrorShareHigh').click();
+  await button('Do not group by service').waitFor();
+  const values = await form
+    .locator('textarea, input:not([type=checkbox])')
+    .evaluateAll((all) => all.map((el) => el.value));
+  assert.deepEqual(values.slice(0, -1), ['ErrorShareHigh', search, '5', '150m', '20', 'team=shop']);
+});
+
+test('a daily job that is silent', async () => {
+  await begin('finished');
+  await click(button('Alert'));
+  await choose('Condition', 'Has not logged for');
+  await button('Do not group by job').waitFor();
+  await form.getByText(/^It would have fired once above 25 h for backup,/).waitFor();
+  assert.deepEqual(await look(page, 'pipes-silent'), []);
+  await click(button('Save rule'));
+  assert.equal(clicks, 4);
+  const alerts = async () =>
+    (await delivered('FinishedSilent')).map((a) => [a.labels.job, a.annotations.summary.replace(/ \d+m \d+s/, '')]);
+  await becomes(alerts, [['backup', 'FinishedSilent in backup: last logged 1d 6h ago']]);
+
+  await open(page, 'alerts');
+  await page.locator('.watched', { hasText: 'finishedsilent for 25h, by job' }).waitFor();
+  await button('Edit FinishedSilent').click();
+  await becomes(() => Promise.all(['Silence', 'Window'].map((label) => input(label).inputValue())), ['25h', '7d']);
+  await fill('Window', '8d');
+  await form.locator('[aria-invalid=true]').waitFor();
+});
+
+test('an alert groups by a field, and a duration has its unit', async () => {
+  await begin('service:proxy | stats max(duration)');
+  await button('Alert').click();
+  await form.getByLabel('Group by', { exact: true }).selectOption('method');
+  await fill('Window', '3h');
+  await fill('Threshold (seconds over 3h)', '2');
+  await fill('Name', 'Slow');
+  await button('Save rule').click();
+  const alerts = async () => (await delivered('Slow')).map((a) => a.annotations.summary);
+  await becomes(alerts, ['Slow in GET: expected at most 2 seconds over 3h, found 2.37s']);
+});
+
+test('the rule of each column is read back as its search, and no other rule is', async () => {
+  const columns = ['count()', 'share("a b" -c)', 'count_uniq(a.b)', 'sum(n)', 'min(n)', 'avg(rt)', 'p99.9(took_ms)'];
+  for (const q of columns.flatMap((c) => [`* | stats ${c} by level`, `{a="b"} x:"[1m]" | stats ${c} by req.id, b`])) {
+    const params = new URLSearchParams({ q, pipes: true, lookups: false });
+    const { pipes } = await (await fetch(`${store}/logstore/api/v1/search?${params}`)).json();
+    const query = queryOf(pipes.figures[0], pipes.count, 7);
+    assert.equal(searchOfRule(query)?.query, q);
+    for (const other of [`2 * ${query}`, query.replace('[5m]', '[5m] offset 1h'), query.replace(' by (', ' by (z,')]) {
+      assert.equal(searchOfRule(other), undefined, other);
+    }
+  }
+});

@@ -1,0 +1,52 @@
+// Completion of the pipes of a search.
+import type { Completion } from '@codemirror/autocomplete';
+import { anyError } from '../../level';
+
+const pipes = {
+  stats: 'count(), p95(duration) by route',
+  top: '10 customer',
+  histogram: 'duration',
+  where: 'n>=100',
+  sort: 'duration desc',
+  limit: '10',
+};
+const whole = ['count()', `share(${anyError})`, 'first_seen()', 'last_seen()'];
+const ofField = ['count_uniq', 'sum', 'min', 'max', 'avg', 'median', 'p95', 'p99'];
+
+const words = (name: string, labels: string[], end = ''): Completion[] =>
+  labels.map((label) => ({ label, apply: label + end, section: { name, rank: 0 } }));
+
+// columnsIn returns the names of the columns that a pipe makes.
+function columnsIn(pipe: string): string[] {
+  if (/^\s*histogram/.test(pipe)) return ['from', 'to', 'count'];
+  const parts = pipe.replace(/^\s*top\s+\d*/, 'count,').split(/^\s*stats|\bby\s*\(([^)]*)\)|\bby\b/);
+  return parts.flatMap((part = '') => part.split(',').flatMap((name) => name.replace(/.*\sas\s/, '').trim() || []));
+}
+
+// pipeOptions returns what may follow a text, which ends before the word that is being typed. It returns undefined
+// where terms are written, and 'fields' where the name of a field is.
+export function pipeOptions(before: string): Completion[] | 'fields' | undefined {
+  const [terms, ...written] = before
+    .replace(/"(?:[^"\\]|\\.)*"/g, '""')
+    .replace(/:in\(.*\| fields [^)]*\)/, '')
+    .split(/(?<=^|\s)\|(?=\s)/);
+  const [, name, rest] = /^\s*(\w*)\s*(.*)/s.exec(written.at(-1) ?? '')!;
+  if (!written.length || /\b(share|if)\s*\([^)]*$/.test(rest)) return undefined;
+  const isTable = /^\s*(stats|top|histogram)/.test(written[0]);
+  if (!name) {
+    const fits = written.length === 1 ? /^(?!where)/ : isTable ? /where|sort|limit/ : /limit/;
+    const all = Object.entries(pipes).filter(([label]) => fits.test(label));
+    if (/:in\(/.test(terms)) all.unshift(['fields', 'request_id)']);
+    return all.map(([label, detail]) => ({ ...words('Pipes', [label], ' ')[0], detail }));
+  }
+
+  const beginsItem = /(^|[,(]|\b(by|and|or)\s)\s*$/i.test(rest) || (name === 'top' && /^\d+\s+$/.test(rest));
+  if (name === 'stats' && !/\([^)]*$|\bby\s+(?!\()/.test(rest)) {
+    if (beginsItem || /^by\s*\([^)]*\)\s*$/.test(rest)) {
+      return [...words('Functions', whole), ...words('Functions', ofField, '(')];
+    }
+    return /(?<!\bas)\s$/.test(rest) ? words('Keywords', ['by', 'as', 'if'], ' ') : [];
+  }
+  if (name === 'limit' || !beginsItem) return name === 'sort' && !/sc\s+$/.test(rest) ? words('Order', ['desc']) : [];
+  return isTable && written.length > 1 ? words('Columns', columnsIn(written[0])) : 'fields';
+}

@@ -1,0 +1,27 @@
+// From some lines to all lines of their requests.
+import { asSearch, hasSubsearch } from '../../search/refine';
+import { isSearch, onlySelector } from '../../search/terms';
+import { nameText } from '../../search/write';
+import { valueOf as valueIn } from '../fields/fields';
+import { idsOf } from '../lines/message';
+import type { Shown } from '../shown';
+
+// wholeRequests returns the search for the lines of all services that have an ID of a result's lines. It is empty if
+// the listed lines have no field with an ID, or if their query is LogQL that no search stands for.
+export function wholeRequests({ typed, asked, search, answer: { entries } }: Shown): string {
+  const inner = asSearch(typed).trim();
+  if (hasSubsearch(asked) || !(isSearch(inner) || onlySelector(inner))) return '';
+  const fields = new Set<string>();
+  const labels = new Set<string>();
+  for (const entry of entries) {
+    for (const { field, id } of idsOf(entry)) {
+      if (field in entry.labels) labels.add(field);
+      if (!fields.has(field) && valueIn(entry, field).includes(id)) fields.add(field);
+    }
+  }
+  // A sorted list is cut where the page has cut it.
+  const lines = search?.pipes && !search.pipes.limit ? `${inner} | limit ${entries.length}` : inner;
+  const term = (name: string, from: string[]) => `${name}:in(${lines} | fields ${from.map(nameText).join(', ')})`;
+  // The star looks at lines and attributes, but not at labels.
+  return fields.size ? [term('*', [...fields]), ...[...labels].map((name) => term(name, [name]))].join(' OR ') : '';
+}

@@ -1,0 +1,82 @@
+// The pipes that clicks write. The store has taken the search apart, and it alone translates the result.
+import { type Cell, type Column, type Figure, type Pipes, searchTable, type Times } from '../api';
+import { logPart, quote } from '../logql';
+import { type Search, withPipes } from './refine';
+import { nameText } from './write';
+
+// Stats is the pipe stats with those behind it. by has the fields as they are written.
+export interface Stats {
+  figures: Pick<Figure, 'text' | 'name'>[];
+  by: string[];
+  steps: Pipes['steps'];
+}
+
+export const figure = (text: string, name = text) => ({ text, name });
+
+export const isTable = (pipes?: Pipes) => !!(pipes?.count || pipes?.histogram);
+
+export const statsOf = ({ pipes }: Search): Stats =>
+  pipes?.count
+    ? { ...pipes, by: pipes.groups.map(({ name }) => nameText(name)) }
+    : { figures: [figure('count()')], by: [], steps: [] };
+
+// withStats returns the search with another table. The pipes that read a removed column go with it.
+export function withStats(search: Search, change: Partial<Stats>): string {
+  const { figures, by, steps } = { ...statsOf(search), ...change };
+  const has = (name: string) => by.includes(nameText(name)) || figures.some((f) => f.name === name);
+  const columns = new Set(figures.map(({ text, name }) => (text === name ? text : `${text} as ${nameText(name)}`)));
+  const stats = `stats ${[...columns].join(', ')}${by.length ? ` by ${by.join(', ')}` : ''}`;
+  const rest = steps.filter((step) => step.columns.every(has)).map((step) => step.text);
+  return withPipes(search.terms, [stats, ...rest].join(' | '));
+}
+
+export const isSort = (step: Pipes['steps'][0]) => step.text.startsWith('sort');
+
+// sortedBy replaces the last order of some steps, so that a limit behind it ranks all groups anew.
+export function sortedBy(steps: Pipes['steps'], name: string, down: boolean): Pipes['steps'] {
+  const text = `sort ${/^[\w.]+\([^"()]*\)$/.test(name) ? name : nameText(name)}${down ? ' desc' : ''}`;
+  const at = steps.findLastIndex(isSort);
+  return steps.toSpliced(Math.max(at, 0), at < 0 ? 0 : 1, { text, columns: [name] });
+}
+
+// chartable returns the columns that have a course over time.
+export const chartable = (pipes?: Pipes) => pipes?.figures.filter(({ unit }) => unit !== 'timestamp') ?? [];
+
+// chosen returns the column of a name. Without one it takes the last, as tables mostly begin with a count.
+export const chosen = (figures: Figure[], name?: string) => figures.find((f) => f.name === name) ?? figures.at(-1);
+
+// forAlert returns the search with one column and all its rows, or without its pipes if it has no columns.
+export function forAlert(search: Search, column: string): string {
+  const one = chosen(search.pipes?.figures ?? [], column);
+  return one ? withStats(search, { figures: [figure(one.text)], steps: [] }) : withPipes(search.terms);
+}
+
+// groupFilter is the filter of LogQL for the lines of a row.
+export const groupFilter = (groups: Column[], row: Cell[]) =>
+  groups.map(({ label }, i) => `${label}=${quote(String(row[i]))}`).join(' and ');
+
+const mostSeries = 50;
+
+// loadChart draws a column over time. If pipes choose among the groups, or if these are more than the store returns,
+// the chart has the first rows of the table.
+export async function loadChart<T>(
+  { text, logql, pipes }: Search,
+  column: Figure,
+  times: Times,
+  signal: AbortSignal,
+  load: (query: string) => Promise<T>,
+): Promise<[T, warnings: string[]]> {
+  const { groups, steps, count } = pipes!;
+  try {
+    if (!groups.length || steps.every(isSort)) return [await load(column.logql), []];
+  } catch (error) {
+    if (!/maximum number of series/.test((error as Error).message)) throw error;
+  }
+  const q = steps.length ? text : `${text} | ${sortedBy([], column.name, true)[0].text}`;
+  const { rows, cut, warnings } = await searchTable({ q, limit: mostSeries }, times, signal);
+  const extraction = logPart(count!)!.slice(logql.length);
+  const filter = rows.map((row) => `(${groupFilter(groups, row)})`).join(' or ') || `${groups[0].label}!~".*"`;
+  const found = await load(column.logql.split(extraction).join(`${extraction} | ${filter}`));
+  const which = steps.length ? 'first' : 'highest';
+  return [found, cut ? [...warnings, `The chart has only the ${mostSeries} ${which} groups.`] : warnings];
+}
