@@ -35,7 +35,8 @@ func TestSearchWithPipes(t *testing.T) {
 	sh := newShell(t, "LOKI_ADDR="+proxy.URL, "HOME="+t.TempDir())
 	require.Zero(t, sh.runIn(lines.String(), "push", "-label", "service_name=api").code)
 
-	require.Equal(t, "who,min(n)\n007,1\n'=1+1,0\n\"a,\"\"b\",2\n", sh.ok("search", "-o=csv", "* | stats min(n) by who"))
+	require.Equal(t, "who,min(n)\n007,1\n'=1+1,0\n\"a,\"\"b\",2\n",
+		sh.ok("search", "-o=csv", "* | stats min(n) by who"))
 	require.Equal(t, `{"who":"007","n":500,"avg(x)":null}`+"\n",
 		sh.ok("search", "-json", "-limit=1", "* | stats count as n, avg(x) by who"))
 	for text, want := range map[string]int{

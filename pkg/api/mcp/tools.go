@@ -75,8 +75,8 @@ var tools = []tool{
 		own: map[string]parameter{
 			"query": {"string", `LogQL, or terms that must all match: timeout "connection reset" service:cart ` +
 				`level>=error status:(502 OR 504) duration>500ms pod:api-* -healthz. Words match in any case, also ` +
-				`in attributes. Fields are labels, JSON, logfmt, and status, method, path, route and duration of access ` +
-				`logs. Also id:in(level:error | fields id). Pipes: | stats count, share(level:error), ` +
+				`in attributes. Fields are labels, JSON, logfmt, and status, method, path, route and duration of ` +
+				`access logs. Also id:in(level:error | fields id). Pipes: | stats count, share(level:error), ` +
 				`p95(duration) by route | sort count desc | limit 5; top user; histogram duration`},
 			"limit":        {"integer", "Lines, default 10"},
 			"context":      {"integer", "Lines of the same stream before and after each, at most 20"},

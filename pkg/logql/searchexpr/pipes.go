@@ -234,9 +234,17 @@ func (p *parser) step(name string, table *Pipes) Step {
 			p.fail(from, "where takes either AND or OR", "write | where a>1 | where b>2 OR c>3")
 		}
 		step.Any = or
+		p.checkRoom(len(step.Where), "where", "comparisons")
 		step.Where = append(step.Where, p.comparison(table))
 	}
 	return step
+}
+
+// checkRoom fails if a pipe that has so many items cannot have another one.
+func (p *parser) checkRoom(n int, pipe, items string) {
+	if n >= MaxColumns {
+		p.fail(p.pos, fmt.Sprintf("%s has at most %d %s", pipe, MaxColumns, items), "")
+	}
 }
 
 // count reads a number of rows or lines.
@@ -257,6 +265,7 @@ func (p *parser) sortKeys(column func() int) (keys []SortKey) {
 	p.take("by")
 	parenthesized := strings.HasPrefix(p.rest(), "(")
 	p.items(func() {
+		p.checkRoom(len(keys), "sort", "columns")
 		minus := !p.take("+") && p.take("-") // Splunk
 		keys = append(keys, SortKey{Column: column(), Descending: descending() || minus})
 	})

@@ -50,9 +50,7 @@ func (p *parser) stats(out *Pipes) {
 		p.groups(out)
 	}
 	for more := true; more; more = p.take(",") {
-		if len(out.Columns) == MaxColumns {
-			p.fail(p.pos, fmt.Sprintf("stats has at most %d columns", MaxColumns), "")
-		}
+		p.checkRoom(len(out.Columns), "stats", "columns")
 		from := p.pos
 		c := p.column()
 		p.checkNewName(p.since(from).From, c.Name, out)

@@ -105,7 +105,8 @@ func (t *Translation) begin(ctx context.Context, q Runner, req Request, p part) 
 		return nil, err
 	}
 	r := &run{part: p, Request: req, runner: q, out: t, lines: lines}
-	return r, r.admit(ctx)
+	err = r.admit(ctx)
+	return r, err
 }
 
 func (r *run) admit(ctx context.Context) (err error) {

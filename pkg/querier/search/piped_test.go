@@ -168,6 +168,8 @@ func TestErrorsOfPipes(t *testing.T) {
 		`id:in(a | fields b§, c)`, "one field",
 		`id:in(a | §table b)`, "fields id",
 		`id:in(a §b)`, "fields id",
+		"a | top b | sort " + strings.Repeat("b,", 16) + "§b", "at most 16",
+		"a | top b | where " + strings.Repeat("b=1 ", 16) + "§b=1", "at most 16",
 		"a" + strings.Repeat(" | limit 1", 8) + " | §limit 1", "at most 8 pipes",
 		strings.Repeat("a:in(", 4) + "§a:in(b" + strings.Repeat(" | fields a)", 5), "at most 4",
 	}, 2) {
@@ -197,8 +199,8 @@ func TestTextsThatOnlyLookLikePipes(t *testing.T) {
 func TestNamesAndValuesAreOnlyText(t *testing.T) {
 	const value = "\"] | x=`y` \\ OR *\n}}"
 	for _, name := range []string{
-		"by", "sum", "unwrap", "or", "ip", "offset", "count", "__error__", "__value__", "__name__", "_group_1_", "größe",
-		"名前", "1st", "@at", `a") or vector(1) #`, "a`}}{{.b}}", "a | b",
+		"by", "sum", "unwrap", "or", "ip", "offset", "count", "__error__", "__value__", "__name__", "_group_1_",
+		"größe", "名前", "1st", "@at", `a") or vector(1) #`, "a`}}{{.b}}", "a | b",
 	} {
 		s := newStore(t, inBucket)
 		for _, fields := range []map[string]any{{name: value, "n": 1}, {name: "x", "n": 2}, {"n": 4}} {
@@ -227,7 +229,8 @@ func TestRoutes(t *testing.T) {
 			s.add(serviceStream(fmt.Sprint("s", i)), line)
 		}
 		s.add(serviceStream("otel"), `GET /u/bob 200`, "http_route", "/u/:name")
-		s.add(serviceStream("otel"), `done`, "url_path", "/v1/products/8", "http_method", "GET", "http_status_code", "200")
+		s.add(serviceStream("otel"), `done`,
+			"url_path", "/v1/products/8", "http_method", "GET", "http_status_code", "200")
 		for range 3 { // Repeated queries build columns.
 			assert.Equal(t, `route,count [["/u/:name",3],["/v1/products/<_>",3],["own",2],["",1]]`,
 				s.cells("* | top route"), name)
@@ -348,8 +351,10 @@ func TestLimitsOfPipes(t *testing.T) {
 	for want, set := range map[string]func(*limits.Limits){
 		"exceeds the limit": func(l *limits.Limits) { l.MaxQueryLength = time.Minute },
 		"required matchers": func(l *limits.Limits) { l.RequiredLabels = []string{"pod"} },
-		"blocked":           func(l *limits.Limits) { l.BlockedQueries = []limits.BlockedQuery{{Types: []string{"metric"}}} },
-		"limit: 10 bytes":   func(l *limits.Limits) { l.MaxQueryBytesRead = 10 },
+		"blocked": func(l *limits.Limits) {
+			l.BlockedQueries = []limits.BlockedQuery{{Types: []string{"metric"}}}
+		},
+		"limit: 10 bytes": func(l *limits.Limits) { l.MaxQueryBytesRead = 10 },
 	} {
 		lim := limits.DefaultLimits()
 		set(&lim)
@@ -374,7 +379,8 @@ func TestLimitsOfPipes(t *testing.T) {
 // FuzzPipes requires a result whose columns are valid LogQL, or an error with a position.
 func FuzzPipes(f *testing.F) {
 	for _, seed := range []string{
-		`a | stats by (user, "a b") count() if (n>1) as n, p99.9(took), share(-x) | where n>=1 or n<5% | sort -n | limit 2`,
+		`a | stats by (user, "a b") count() if (n>1) as n, p99.9(took), share(-x)` +
+			` | where n>=1 or n<5% | sort -n | limit 2`,
 		`{a=~".*"} -n:in(user NOT IN (* | top 1 user | fields user) | sort n | limit 1 | fields n) | histogram took`,
 		`@n:[found "9" "\xff"] | sort by (took) desc`,
 	} {
@@ -408,7 +414,8 @@ func TestIDsAnywhere(t *testing.T) {
 		s.add(serviceStream("worker"), "sent", "correlation", "request-12")
 		const text = "*:in(level:error | fields req.id, trace_id) | top service"
 		for range 3 {
-			assert.Equal(t, `service,count [["api",1],["java",1],["otel",1],["proxy",1],["worker",1]]`, s.cells(text), name)
+			assert.Equal(t, `service,count [["api",1],["java",1],["otel",1],["proxy",1],["worker",1]]`,
+				s.cells(text), name)
 			assert.Equal(t, `service,count [["api",1],["proxy",1]]`, s.cells("-"+text), name)
 		}
 		_, said, _ := s.piped(s.querier, text)
@@ -422,7 +429,8 @@ func TestDescription(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, parsed.Describe(s.ctx, s.querier, s.interval))
 	d := parsed.Description
-	require.Equal(t, []DescribedStep{{"where t>1", []string{"t"}, false}, {"sort t desc", []string{"t"}, true}}, d.Steps)
+	require.Equal(t,
+		[]DescribedStep{{"where t>1", []string{"t"}, false}, {"sort t desc", []string{"t"}, true}}, d.Steps)
 	require.Equal(t, "max(took)", d.Figures[0].Text)
 	require.Contains(t, d.Figures[0].LogQL, "unwrap __value_seconds")
 	require.Equal(t, "milliseconds", d.Figures[1].Unit)

@@ -79,7 +79,8 @@ func (a *analyst) column() (string, func(lines []int) float64) {
 	matching := func(lines []int) []int {
 		return slices.DeleteFunc(slices.Clone(lines), func(i int) bool { return !slices.Contains(matches, i) })
 	}
-	name := a.pick("count", "share", "count_uniq", "first_seen", "last_seen", "sum", "avg", "min", "max", "median", "p95")
+	name := a.pick("count", "share", "count_uniq", "first_seen", "last_seen",
+		"sum", "avg", "min", "max", "median", "p95")
 	argument, ok := map[string]string{
 		"count": "", "first_seen": "", "last_seen": "", "count_uniq": "user", "share": condition,
 	}[name]
@@ -206,7 +207,8 @@ func (a *analyst) checkSort() {
 	terms, field, order, n := a.terms(), a.numericField(), a.pick("asc", "desc"), 1+a.IntN(20)
 	want := slices.DeleteFunc(a.listed(terms), func(i int) bool { return a.records[i].numbers[field] == nil })
 	slices.SortStableFunc(want, func(x, y int) int {
-		return map[string]int{"asc": 1, "desc": -1}[order] * (a.records[x].numbers[field][0] - a.records[y].numbers[field][0])
+		sign := map[string]int{"asc": 1, "desc": -1}[order]
+		return sign * (a.records[x].numbers[field][0] - a.records[y].numbers[field][0])
 	})
 	text := fmt.Sprintf("%s | sort %s %s | limit %d", terms, field, order, n)
 	require.Equal(a.t, want[:min(n, len(want))], a.numbersOf(a.table(text).Lines), text)

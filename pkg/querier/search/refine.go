@@ -33,7 +33,8 @@ func BelowError(query *syntax.LogQuery) *syntax.LogQuery {
 // Requests returns the query for those lines of a log query in which a request is recognised.
 func Requests(query *syntax.LogQuery) *syntax.LogQuery {
 	const label = "__status__"
-	return withStages(query, &syntax.Extract{Label: label, Name: logline.Status.String(), Request: true}, present(label))
+	status := &syntax.Extract{Label: label, Name: logline.Status.String(), Request: true}
+	return withStages(query, status, present(label))
 }
 
 // Field returns a log query in whose lines a label has the value of a name of a search, and that label. The query keeps

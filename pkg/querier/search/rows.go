@@ -105,7 +105,7 @@ func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, err
 	field := ""
 	if r.pipes.Histogram != "" && i < 2 {
 		field = r.pipes.Histogram
-	} else if r.pipes.Columns != nil && r.pipes.Columns[i].ReadsNumbers() {
+	} else if i < len(r.pipes.Columns) && r.pipes.Columns[i].ReadsNumbers() {
 		field = r.pipes.Columns[i].Field
 	}
 	scale := searchexpr.Scale{Time: timeUnits[unit]}

@@ -24,7 +24,8 @@ func (r *run) table() (out Result, err error) {
 		return Result{}, err
 	}
 	out.Groups = len(out.Rows)
-	return out, r.applySteps(&out)
+	err = r.applySteps(&out)
+	return out, err
 }
 
 // groups joins the results of several queries by the labels of their groups.

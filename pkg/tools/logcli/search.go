@@ -23,8 +23,9 @@ it begins with a minus.
   logstore search -follow 'level>=error items.sku:TEA-* user:*'
   logstore search 'service:proxy request_id:in(service:api level>=error | fields req.id)'
 
-The pipes stats, top and histogram make a table, and where, sort and limit work on its rows. A terminal and -output=table show
-rounded figures with units. -json, -output=csv and -output=raw have all digits. -limit cuts a table only if it is given.
+The pipes stats, top and histogram make a table, and where, sort and limit work on its rows. A terminal and
+-output=table show rounded figures with units. -json, -output=csv and -output=raw have all digits. -limit cuts
+a table only if it is given.
 
   logstore search 'service:api | stats count() as n, share(level>=error) as failed by customer | where n>=100'
   logstore search 'service:proxy | histogram duration'
