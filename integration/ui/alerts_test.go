@@ -87,6 +87,7 @@ func TestUIPipes(t *testing.T) {
 	alertmanager := testservers.StartAlertmanager(t)
 	p := harness.NewProcess(t, t.TempDir(), "-ruler.evaluation-interval=2s", "-ruler.resend-delay=1s",
 		"-ruler.alertmanager-url="+alertmanager.URL)
+	p.Args = append(p.Args, "-ruler.external.url="+p.URL)
 	p.Start()
 	pageTests(t, "pipes.test.mjs", "UI_URL="+p.URL, "ALERTMANAGER_URL="+alertmanager.URL)
 }

@@ -9,6 +9,7 @@ import { find, nano, newPage, open, push, store } from './browser.mjs';
 import { source } from './source.mjs';
 
 const { count, seconds } = await source('units.ts');
+const { unitOf } = await source('explore/charts/measure.ts');
 const { queryOf, searchOfRule } = await source('saved/figure.ts');
 const page = await newPage({ permissions: ['clipboard-read', 'clipboard-write'] });
 const to = Math.floor(Date.now() / 60e3) * 60e3;
@@ -228,6 +229,36 @@ test('more groups than a query returns are ranked, drawn and downloaded', async 
   assert.deepEqual(await page.locator('.values .series').allTextContents(), ['acme']);
 });
 
+test('a table asks only for itself, takes clicks while it loads, and outlasts tabs and a tail', async () => {
+  await begin('service:api | stats count()');
+  await page.getByTitle('Group by customer in a table').waitFor();
+  let release;
+  const held = new Promise((done) => {
+    release = done;
+  });
+  await page.route('**/search/table?*', (route) => held.then(() => route.continue()).catch(() => undefined));
+  const again = [];
+  const note = (request) => /detected_fields|\/labels/.test(request.url()) && again.push(request.url());
+  page.on('request', note);
+  await choose('Group by', 'customer');
+  await button('Remove the grouping by customer').waitFor();
+  await choose('Function', 'Share of errors');
+  release();
+  const first = async () => (await rows())[0];
+  await becomes(first, 'acme 1,186 0 %');
+  await page.unroute('**/search/table?*');
+
+  await page.getByRole('tab', { name: 'Lines' }).click();
+  await summary(requests.length);
+  await page.getByRole('tab', { name: 'Table' }).click();
+  await becomes(first, 'acme 1,186 0 %');
+  page.off('request', note);
+  assert.deepEqual(again, []);
+  await button('Live').click();
+  await button('Stop').waitFor();
+  assert.match(typed(), /by customer/);
+});
+
 test('a row leads to its own lines where a term would find more', async () => {
   await begin('service:night | top tags');
   await button('b').click();
@@ -276,6 +307,8 @@ test('a ratio becomes an alert for each service with enough lines, and opens aga
   await becomes(alerts, [['shop', 'ErrorShareHigh in api: expected at most 5 % over 150m, found 12.8 %', true]]);
 
   const search = '* | stats share(level>=error) by service';
+  await open(page, (await delivered('ErrorShareHigh'))[0].generatorURL.split('#/')[1]);
+  await page.getByRole('heading', { name: 'share(level>=error) by service' }).waitFor();
   await open(page, 'alerts');
   await becomes(() => page.locator('.watched code').textContent(), search);
   await button('Edit ErrorShareHigh').click();
@@ -300,7 +333,7 @@ test('a daily job that is silent', async () => {
   await becomes(alerts, [['backup', 'FinishedSilent in backup: last logged 1d 6h ago']]);
 
   await open(page, 'alerts');
-  await page.locator('.watched', { hasText: 'finishedsilent for 25h, by job' }).waitFor();
+  await page.locator('.watched', { hasText: 'finishedsilent for over 25h, by job' }).waitFor();
   await button('Edit FinishedSilent').click();
   await becomes(() => Promise.all(['Silence', 'Window'].map((label) => input(label).inputValue())), ['25h', '7d']);
   await fill('Window', '8d');
@@ -326,6 +359,8 @@ test('the rule of each column is read back as its search, and no other rule is',
     const { pipes } = await (await fetch(`${store}/logstore/api/v1/search?${params}`)).json();
     const query = queryOf(pipes.figures[0], pipes.count, 7);
     assert.equal(searchOfRule(query)?.query, q);
+    assert.equal(unitOf(query) === '%', q.includes('share'), query);
+    assert.notEqual(unitOf(pipes.figures[0].logql.replace(') / ', ') * 100 / ')), 'ratio');
     for (const other of [`2 * ${query}`, query.replace('[5m]', '[5m] offset 1h'), query.replace(' by (', ' by (z,')]) {
       assert.equal(searchOfRule(other), undefined, other);
     }

@@ -74,15 +74,18 @@ func unknown(what, name string) string {
 	return "unknown " + what + " " + Phrase(truncate.Short(name))
 }
 
-// restHint is the hint for a word that follows a complete pipe.
-func restHint(pipe, word string) string {
-	switch {
+// restHint is the hint for the text that follows a complete pipe.
+func restHint(pipe, text string) string {
+	const termsFirst = "terms that filter lines stand before the first |"
+	switch word := token.FindString(text); {
+	case fieldAt(strings.TrimPrefix(text, "-")) != nil:
+		return termsFirst + "; " + pipeForms[pipe]
 	case pipeForms[word] != "":
 		return "put a | before " + word
 	case pipe == "stats":
 		return "put commas between columns and between fields, and as before a name: " + pipeForms[pipe]
 	}
-	return pipeForms[pipe]
+	return pipeForms[pipe] + "; " + termsFirst
 }
 
 func pipeHint(name string) string {

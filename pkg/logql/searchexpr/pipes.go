@@ -187,7 +187,7 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		}
 
 		if !p.pipeEnded() {
-			p.fail(p.pos, "unexpected text in "+name, restHint(name, p.peek()))
+			p.fail(p.pos, "unexpected text in "+name, restHint(name, p.rest()))
 		}
 		out.Written = append(out.Written, p.since(from))
 	}

@@ -127,7 +127,10 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 		}
 	}
 	for i := range counts {
-		add(counts[i].Labels.Get(label))
+		if add(counts[i].Labels.Get(label)); counts[i].Labels.IsEmpty() && len(counts) > 1 {
+			r.out.note(fmt.Sprintf("%s is missing in %s of the inner search.",
+				searchexpr.Quote(field), english.Plural(int(counts[i].Points[0].V), "line")))
+		}
 	}
 	if len(counts) > 0 && values == nil {
 		r.out.noteMissing(field)

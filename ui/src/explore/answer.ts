@@ -2,7 +2,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { translate, LokiError, queryRange, searchTable, type Figure, type QueryParams, type Times } from '../api';
 import { isMetric, logPart, withWindow } from '../logql';
 import { chartable, chosen, isTable, loadChart } from '../search/pipes';
-import { isPipe, levelsOf, logqlOf, searchOf, withLevels, type Search } from '../search/refine';
+import { isPipe, levelsOf, logqlOf, searchOf, withLevels, withPipes, type Search } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { remember } from '../store';
 import { exactRange, niceStep, resolveRange } from '../time';
@@ -23,8 +23,8 @@ export interface Fault { message: string; query: string }
 
 // useAnswer runs what the address asks for, and for lines also the counts of the histogram. beat changes when the same is to be asked
 // once more. A search is translated anew each time, since its fields depend on the time range. A place that the user returns to shows
-// what it showed before.
-export function useAnswer({ query, range, limit, direction, turn, trace, marked, tab, column }: Asked, beat: number, here: Visit) {
+// what it showed before. clicked is set by a click: if that has only changed the pipes, all that describes the lines stays.
+export function useAnswer({ query, range, limit, direction, turn, trace, marked, tab, column }: Asked, beat: number, here: Visit, clicked: { current: boolean }) {
   const [shown, setShown] = useState<Shown | null>(null);
   // The translation comes before the lines.
   const [search, setSearch] = useState<Search | null>(null);
@@ -42,6 +42,9 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
     if (!query.trim()) { setShown(null); return; }
     const again = lastBeat.current !== beat, known = here.shown;
     lastBeat.current = beat;
+    const hasSameLines = shown?.search && shown.range === `${range.from} ${range.to}` && `${query} |`.startsWith(`${withPipes(shown.search.terms)} |`);
+    const before = clicked.current && hasSameLines ? shown : null;
+    clicked.current = false;
     const abort = new AbortController();
     current.current = abort;
     if (!again && known?.request === request) {
@@ -50,11 +53,11 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
       if (known.counts.running) count(known, abort.signal);
       return () => abort.abort();
     }
-    const metric = isMetric(query), { start, end } = metric ? resolveRange(range) : exactRange(range);
+    const metric = isMetric(query), { start, end } = before ? before : metric ? resolveRange(range) : exactRange(range);
     if (!(start < end)) { setError(`Invalid time range: ${range.from} to ${range.to}. ${understood}`); return; }
     const step = niceStep(Math.round(end - start), metric ? 240 : 120);
     const since = Date.now(), { signal } = abort;
-    const tag = `Request=${crypto.getRandomValues(new Uint32Array(2)).join('')}`, tags = `Source=ui,${tag}`;
+    const tag = before?.tag ?? `Request=${crypto.getRandomValues(new Uint32Array(2)).join('')}`, tags = `Source=ui,${tag}`;
     const running = { tag, query: '', start, end, since, stop: () => { abort.abort(); setRun(null); setError(`Stopped after ${Math.round((Date.now() - since) / 1e3)} s.`); } };
     setRun(running);
     const load = async () => {
@@ -63,20 +66,21 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
       const q = search ? asked : asked.replaceAll(/\$__(step|auto|interval)/g, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
       setSearch(search);
       setRun({ ...running, query: q });
-      const base = { tag, request, typed: query, search, asked, query: q, start, end, step, limit, direction, trace: metric ? '' : trace, counts: { running: false } };
+      const base = { tag, request, typed: query, search, asked, query: q, start, end, step, limit, direction, trace: metric ? '' : trace, counts: before?.counts ?? { running: false }, range: `${range.from} ${range.to}` };
       const params = { query: q, start, end, limit: metric ? undefined : limit, direction, step: metric ? `${step / 1e3}` : undefined };
       const drawn = tab === 'chart' && chosen(chartable(search?.pipes), column);
-      const answer = drawn ? loadColumn(search!, drawn, resolveRange(range), tags, signal) : search?.pipes ? loadPiped(search, base, tags, signal)
+      const answer = drawn ? loadColumn(search!, drawn, base, tags, signal) : search?.pipes ? loadPiped(search, base, tags, signal)
         : base.trace ? loadTrace(params, trace, marked, tags, signal) : loadAnswer(params, marked, tags, signal);
-      if (!metric && !trace && !drawn) count(base, signal);
+      if (!metric && !trace && !drawn && (!base.counts.bars || base.counts.running)) count(base, signal);
       setShown({ ...base, skipped: false, ...await answer, took: Date.now() - since });
       remember(query);
       setRun(null);
-      if (!search?.terms.length) return;
+      if (!search?.terms.length || (await answer).answer.series.length) return;
       // The notes need lookups, so they follow the lines.
-      const { notes, suggestions } = await translate(query, start, end, signal, true).catch(() => search);
+      const advice = before?.search?.advice;
+      const { notes, suggestions } = advice ? { notes: advice, suggestions: [] } : await translate(query, start, end, signal, true).catch(() => search);
       signal.throwIfAborted();
-      Object.assign(search, { notes: [...new Set([...search.notes, ...notes])], suggestions });
+      Object.assign(search, { notes: [...new Set([...search.notes, ...notes])], suggestions, advice: search.pipes ? advice ?? [] : notes });
       setCounted((n) => n + 1);
     };
     load().catch((e) => { if (signal.aborted) return; setError(e.message ?? String(e)); setRun(null); });
@@ -113,14 +117,14 @@ async function loadPiped(search: Search, asked: Times & { direction: string }, t
   return { table, left: false, answer: { kind: 'logs' as const, entries: table.entries, warnings: table.warnings, series: [], stats: {} } };
 }
 
-async function loadColumn(search: Search, column: Figure, { start, end }: Times, tags: string, signal: AbortSignal) {
-  const step = niceStep(end - start, 240);
-  const [found, warnings] = await loadChart(search, column, { start, end }, signal, async (logql) => {
+async function loadColumn(search: Search, column: Figure, times: Times, tags: string, signal: AbortSignal) {
+  const start = Math.round(times.start), end = Math.round(times.end), step = niceStep(end - start, 240);
+  const [found, warnings] = await loadChart(search, column, times, signal, async (logql) => {
     const query = withWindow(logql, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
     return { asked: withWindow(logql, '$__step'), query, answer: await queryRange({ query, start, end, step: `${step / 1e3}` }, tags, signal) };
   });
   found.answer.warnings = [...new Set([...found.answer.warnings, ...warnings])];
-  return { ...found, column, start, end, step, left: false };
+  return { ...found, column, step, left: false };
 }
 
 // loadAnswer runs a query. If the marked line is beyond the limit, the answer has the lines around it instead of the first ones.

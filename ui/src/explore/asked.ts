@@ -1,5 +1,6 @@
 // What the address asks the page for queries to show.
 import type { Direction } from '../api';
+import { searchOfRule } from '../saved/figure';
 import { asSearch } from '../search/refine';
 import type { Range } from '../time';
 import { go, type Place } from '../url';
@@ -42,9 +43,11 @@ export function askedBy({ params }: Place): Asked {
   const versus = get('vs', '');
   // A place without a query and a time, such as a link to this page, is at the time that was looked at last.
   const last = params.get('q') || params.get('from') ? null : lastRange();
+  // The link of an alert has the LogQL of its rule, with the threshold.
+  const ofAlert = get('as', '') === 'search', figure = ofAlert && searchOfRule(get('q', '').replace(/ [<>] [\d.]+\)?$/, ''));
   return {
-    query: get('as', '') === 'search' ? asSearch(get('q', '')) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
-    direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
+    query: figure ? figure.query : ofAlert ? asSearch(get('q', '')) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
+    direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', figure ? 'chart' : 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
     versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''), column: get('column', ''),
     hash: get('hash', ''), around: instant('at') && get('around', ''), at: instant('at'), columns: params.get('cols') ? get('cols', '').split(',') : null,
   };

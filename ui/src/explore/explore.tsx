@@ -9,7 +9,7 @@ import { Notice } from '../parts';
 import { copy } from '../saved/copy';
 import { rowsOf, rowsParam } from '../saved/view';
 import { Chips } from '../search/chips';
-import { hasSubsearch, needsRange, withPipes, withTerm } from '../search/refine';
+import { hasSubsearch, isPipe, needsRange, withPipes, withTerm } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { phrase, termOf } from '../search/write';
 import { loadSettings, saveSettings, type Settings } from '../store';
@@ -58,9 +58,10 @@ export function Explore({ place }: { place: Place }) {
   const text = useRef(query);
   const [blank, setBlank] = useState(!query.trim());
   const typed = (t: string) => { text.current = t; setBlank(!t.trim()); };
+  const clicked = useRef(false);
   const [beat, setBeat] = useState(0);
   const every = refreshSeconds(param('every')), rows = param('rows');
-  const { shown, search: translated, bars, fault, setError, run: running, more } = useAnswer(asked, beat, place.visit);
+  const { shown, search: translated, bars, fault, setError, run: running, more } = useAnswer(asked, beat, place.visit, clicked);
   const live = useLive();
   // tailed is a search whose live tail starts when its translation has come.
   const [tailed, setTailed] = useState('');
@@ -74,6 +75,7 @@ export function Explore({ place }: { place: Place }) {
   const [open, setOpen] = useOpenLine(place.visit, asked, shown);
   const around = useContextLines(asked.around, asked.at), context = asked.around !== '';
   const [copied, setCopied] = useState('');
+  const lastPipes = useRef({ lines: '', table: 'stats count()' });
   const [sorted, setSorted] = useState<Entry[]>();
   const times = comparedBy(place), compared = times && shown?.search?.text === times.query ? { ...times, query: shown.asked } : times;
 
@@ -87,10 +89,9 @@ export function Explore({ place }: { place: Place }) {
   }, [place.visit]);
   useEffect(() => {
     if (!tailed || translated?.text !== tailed) return;
-    // A tail has no end, so it follows the lines before the pipes.
-    const lines = translated.pipes ? withPipes(translated.terms) : '';
-    setTailed(lines);
-    if (lines) to({ query: lines }, true); else if (hasSubsearch(translated.logql)) setError(needsRange); else live.start(translated.logql);
+    setTailed('');
+    // A tail has no end, so it follows the lines before any pipes.
+    if (hasSubsearch(translated.logql)) setError(needsRange); else live.start(translated.logql);
   }, [tailed, translated]);
   // In a narrow window the fields would cover the lines.
   useEffect(() => {
@@ -109,6 +110,7 @@ export function Explore({ place }: { place: Place }) {
   const to = (change: Partial<Asked>, replace = false) => ask({ ...asked, ...change }, replace);
   // run takes over the text of the editor. The same address again means "once more, up to now".
   const run = (q = text.current, change: Partial<Asked> = {}) => {
+    clicked.current = !live.state && (q !== text.current || !!change.tab || !!change.column);
     live.stop();
     setTailed('');
     to({ around: '', hash: '', ...change, query: q, turn: q === query && !change.range ? asked.turn + 1 : 0, marked: change.marked ?? '', trace: change.trace ?? (q === query ? trace : '') });
@@ -167,7 +169,7 @@ export function Explore({ place }: { place: Place }) {
   // leave closes a trace or a context. Where it was opened from a list, this is the browser's Back.
   const leave = (closed: Partial<Asked>) => (place.visit.returns ? history.back() : to(closed));
   const leaveTrace = () => leave({ trace: '' }), leaveContext = () => leave({ around: '' });
-  const changed = (from: number, to: number) => openChanged({ query: logPart(shownQuery) ?? shownQuery, from, to });
+  const changed = (from: number, to: number) => openChanged({ query: search && hasSubsearch(shownQuery) ? search.text : logPart(shownQuery) ?? shownQuery, from, to });
 
   const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : sorted ?? shown?.answer.entries ?? [];
   const step = (by: number) => { const i = list.findIndex((e) => e.id === open?.id), e = list[i + by]; if (i >= 0 && e) setOpen(e); };
@@ -191,7 +193,7 @@ export function Explore({ place }: { place: Place }) {
     <main class="logs" {...preview}>
       <h1 class="unseen">Search logs</h1>
       <QueryBar asked={asked} piped={search?.pipes && search.text === query ? { search, columns } : undefined} logql={!isSearch(query) ? query : translated?.text === query ? translated.logql : ''} fault={fault} blank={blank} live={live} every={every} refresh={(seconds) => amend({ every: String(seconds || '') })} recent={recent} setRecent={setRecent} typed={typed} run={run} startLive={startLive} help={() => setPanel(panel === 'help' ? '' : 'help')} helps={panel === 'help'} settings={settings} />
-      {search && !tooLong && <Chips search={search} columns={columns} suggests={!!(list.length || shown?.table?.groups || shown?.answer.series.length)} run={run} />}
+      {search && !tooLong && <Chips search={live.state ? { ...search, terms: search.terms.filter((term) => !isPipe(term)) } : search} columns={columns} suggests={!!(list.length || shown?.table?.groups || shown?.answer.series.length)} run={run} />}
       {running && <Progress key={running.tag} run={running} />}
       {fault && <FaultNotice fault={fault} range={range} run={run} />}
       {shown?.answer.warnings.map((w) => <Notice kind="odd" key={w} label="Retry" act={() => setBeat(beat + 1)}>{w}</Notice>)}
@@ -203,7 +205,7 @@ export function Explore({ place }: { place: Place }) {
         <section class="results" aria-label="Results">
           {live.state ? <Live live={live} {...view} /> : context ? <Context key={asked.at} context={around} origin={origin.current} list={{ ...view, query: shownQuery }} choose={(q) => to({ around: q }, true)} close={leaveContext} />
             : shown?.trace ? <TraceView ids={idsIn(shown.query, shown.trace)} entries={shown.answer.entries} cut={shown.left} current={open?.ts ?? asked.marked} show={view.show} back={leaveTrace} run={run} />
-              : shown ? <Results acts={acts} listed={setSorted} asked={asked} shown={shown} stale={stale} bars={bars} more={more} to={to} run={run} changed={changed} compared={compared} download={download} stats={() => { setOpen(null); setPanel('stats'); }} fields={() => setSide(true)} {...view} />
+              : shown ? <Results latest={search} lastPipes={lastPipes.current} acts={acts} listed={setSorted} asked={asked} shown={shown} stale={stale} bars={bars} more={more} to={to} run={run} changed={changed} compared={compared} download={download} stats={() => { setOpen(null); setPanel('stats'); }} fields={() => setSide(true)} {...view} />
                 : running ? <Waiting rows={16} /> : !query && !tooLong && <Welcome range={range} run={run} move={(range) => to({ range })} fail={setError} />}
         </section>
         {panel === 'help' ? <Help query={query} run={run} close={() => setPanel('')} /> : panel === 'stats' && shown ? <StatsPanel shown={shown} close={() => setPanel('')} />

@@ -10,7 +10,7 @@ import { Notice } from '../parts';
 import { copy } from '../saved/copy';
 import { grafanaPanel } from '../saved/export';
 import { isTable } from '../search/pipes';
-import { withPipes } from '../search/refine';
+import { type Search, withPipes } from '../search/refine';
 import type { Settings } from '../store';
 import { count, seconds } from '../units';
 import type { Shown } from './shown';
@@ -21,7 +21,7 @@ import { Histogram } from './charts/histogram';
 import { rise } from './charts/rise';
 import { download } from './lines/download';
 import type { Download } from './lines/downloadall';
-import { isNumber, pipeName } from './fields/catalogue';
+import { isNumber, partOfRequest, pipeName } from './fields/catalogue';
 import type { Acts } from './fields/choices';
 import { FieldPick, useFields } from './fields/fieldpick';
 import { legendOf, turned } from './fields/levels';
@@ -38,6 +38,8 @@ interface Props {
   asked: Asked; shown: Shown; stale: boolean; bars: Bar[] | null | undefined; more: () => Promise<void>; settings: Settings; change: (s: Partial<Settings>) => void;
   to: (change: Partial<Asked>, replace?: boolean) => void; run: (query: string, change?: Partial<Asked>) => void; open: string; show: (e: Entry) => void;
   changed: (start: number, end: number) => void; compared: Compared | null; stats: () => void; fields: () => void; download: Download;
+  // latest is the search in the bar, whose answer may still be loading. lastPipes has the pipes that each tab had last.
+  latest: Search | null; lastPipes: { lines: string; table: string };
   acts: Acts; listed: (entries?: Entry[]) => void;
 }
 
@@ -62,13 +64,18 @@ export function Results(props: Props) {
   const { asked, shown, stale, bars, to, run, settings, change, acts } = props, { search, table } = shown, pipes = search?.pipes;
   const { tab, versus, limit, direction, marked } = asked;
   const was = useBefore(shown, versus), patterns = usePatterns(shown, tab === 'patterns' && !props.compared && shown.answer.kind === 'logs' ? logPart(shown.asked) ?? shown.asked : '');
-  const log = search?.logql ?? logPart(shown.asked) ?? shown.asked, catalogue = useFields(log, shown), fields = [...(search && catalogue.parts) || [], ...catalogue.fields];
-  const requests = useMemo(() => wholeRequests(shown), [shown]);
+  const log = search?.logql ?? logPart(shown.asked) ?? shown.asked, catalogue = useFields(log, shown);
+  // A duration may stand in a phrase, as PostgreSQL's does. Only lines show that, and the table of the same lines has none.
+  const timed = useMemo(() => shown.answer.entries.some((e) => e.meta.meaning?.duration?.seconds !== undefined), [shown.tag]);
+  const known = [...(search && catalogue.parts) || [], ...catalogue.fields], fields = search && timed && !known.some((f) => f.name === 'duration') ? [partOfRequest('duration'), ...known] : known;
+  const requests = useMemo(() => wholeRequests(shown, bars ? sum(totals(bars)) : Infinity), [shown, bars]);
+  const edited = props.latest?.pipes?.count ? props.latest : search;
+  if (search) props.lastPipes[isTable(pipes) ? 'table' : 'lines'] = pipes?.text.slice(2) ?? '';
   const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: inAddress(start), to: inAddress(end) }, marked: '' }); };
   const compare = <Compare versus={versus} {...shown} to={to} />;
   const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
   if (shown.answer.kind === 'series') {
-    return shown.answer.series.length ? <Metric shown={shown} fields={fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes?.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query } : f))))} />
+    return shown.answer.series.length ? <Metric shown={shown} edited={edited} fields={fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes?.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query } : f))))} />
       : empty;
   }
   const { entries } = shown.answer, { kept, adds, only } = legendOf(shown, hasServerErrors(bars)), all = bars ? totals(bars) : {};
@@ -79,8 +86,8 @@ export function Results(props: Props) {
   };
   const tabs = [['lines', 'Lines'], ['table', 'Table'], ['patterns', 'Patterns'], ['changed', 'What changed?']] as const, current = props.compared ? 'changed' : tab === 'patterns' ? tab : (pipes ? isTable(pipes) : tab === 'table') ? 'table' : 'lines';
   // The table of a search is its pipes. That of LogQL, and of a search in an older link, stands in the address.
-  const choose = (t: string) => (t === 'changed' ? compareTimes() : search && t === 'table' && !isTable(pipes) && !view().by ? acts.pipe('stats count()')
-    : pipes && t !== 'patterns' && isTable(pipes) !== (t === 'table') ? acts.pipe('', t) : to({ tab: pipes && t === 'table' ? 'lines' : t }, !props.compared));
+  const choose = (t: string) => (t === 'changed' ? compareTimes() : search && t === 'table' && !isTable(pipes) && !view().by ? acts.pipe(props.lastPipes.table)
+    : pipes && t !== 'patterns' && isTable(pipes) !== (t === 'table') ? acts.pipe(t === 'lines' ? props.lastPipes.lines : '', t) : to({ tab: pipes && t === 'table' ? 'lines' : t }, !props.compared));
   // A marked line stands among the lines of its time.
   const top = pipes ? pipes.sort_by ?? '' : marked ? '' : view().top, numbers = fields.filter(isNumber), sorted = numbers.find((f) => f.id === top), lowest = pipes && !pipes.descending;
   const byTime = () => { if (view().top) showLargest(''); if (pipes) acts.pipe(''); };
@@ -110,7 +117,7 @@ export function Results(props: Props) {
       {current === 'lines' && shown.skipped && <Notice kind="odd" act={() => to({ marked: '' })} label={`Show the ${newest}`}>Showing the lines around the marked line, not the {newest} lines of the time range.</Notice>}
       {current === 'lines' && lost && <Notice kind="odd">The linked line is not in the results. It may have been deleted, or it may belong to another tenant.</Notice>}
       {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} typed={props.compared.query === shown.asked ? (pipes ? withPipes(search.terms) : shown.typed) : props.compared.query} /> : !(entries.length || table?.groups || (table && total)) ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
-        : isTable(pipes) ? <PipedTable shown={shown} stale={stale} fields={fields} run={run} />
+        : isTable(pipes) ? <PipedTable shown={shown} edited={edited!} stale={stale} fields={fields} run={run} />
         : pipes && top ? <SortedList {...props} log={log} entries={entries} field={{ name: top, title: top }} cut={table!.cut || entries.length === pipes.limit} end={lowest ? 'lowest' : 'highest'} sortBy={acts.sortBy} />
         : (current === 'table' || top) && !catalogue.data ? (catalogue.error ? <Notice kind="bad">The fields could not be loaded: {catalogue.error}</Notice> : <Waiting rows={12} />)
         : current === 'table' ? <Table log={log} scope={shown} fields={catalogue.fields} acts={props.acts} />

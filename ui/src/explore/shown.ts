@@ -13,6 +13,8 @@ export interface Shown {
   tag: string;
   // request is equal for addresses that ask for the same.
   request: string;
+  // range is the time range as the address has it.
+  range: string;
   start: number;
   end: number;
   step: number;

@@ -55,7 +55,6 @@ function Checked({
         ref={(input) => input?.setCustomValidity(wrong)}
         aria-label={label}
         aria-invalid={!!wrong}
-        title={wrong}
         placeholder={hint}
         list={values && label}
         value={typed ?? value}
@@ -64,6 +63,7 @@ function Checked({
           if (!problem(value.trim())) set(value.trim());
         }}
       />
+      {wrong && <span class="small why">{wrong}</span>}
       <datalist id={label}>
         {values?.map((v) => (
           <option key={v} value={v} />

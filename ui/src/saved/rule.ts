@@ -210,7 +210,7 @@ export function thresholdUnit(query: string): string {
   const unit = unitOf(query);
   const window = windowOf(query);
   const counts = countsLines(query) && !/\bcount\s*(\(|by\b|without\b)/.test(query.split('{')[0]);
-  const names: Record<string, string> = { s: 'seconds', B: 'bytes', 'B/s': 'bytes/s' };
+  const names: Record<string, string> = { s: 'seconds', B: 'bytes', 'B/s': 'bytes/s', ratio: '' };
   const name = counts && !unit.includes('B') ? `lines${unit}` : (names[unit] ?? unit);
   return [name, window && `${counts && !unit.includes('/') ? 'in' : 'over'} ${window}`].filter(Boolean).join(' ');
 }
@@ -295,7 +295,7 @@ export function describe(expr: string) {
       when === 'none'
         ? `no lines in ${window}`
         : when === 'silent'
-          ? `silent for ${durationText(threshold)}`
+          ? `silent for over ${durationText(threshold)}`
           : comparison,
     by: labelsOf(query),
     windowMs: when === 'silent' ? threshold * 1e3 : durationMs(window),

@@ -21,7 +21,7 @@ export function Chips({ search: { terms, notes, suggestions, logql }, columns, s
     <section class="chips" aria-label="Search filters">
       <ul>
         {[...new Set(terms)].map((term) => (
-          <li key={term} class={/^(-|NOT )/.test(term) ? 'not' : ''}>
+          <li key={term} class={/^(-|NOT )/.test(term) ? 'not' : isPipe(term) ? 'pipes' : ''}>
             <code class="cut" title={term}>
               {term}
             </code>

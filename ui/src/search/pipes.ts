@@ -48,7 +48,9 @@ export const chosen = (figures: Figure[], name?: string) => figures.find((f) => 
 // forAlert returns the search with one column and all its rows, or without its pipes if it has no columns.
 export function forAlert(search: Search, column: string): string {
   const one = chosen(search.pipes?.figures ?? [], column);
-  return one ? withStats(search, { figures: [figure(one.text)], steps: [] }) : withPipes(search.terms);
+  // The form counts the lines of a search by itself, for each service.
+  const onlyCounts = one?.logql === search.pipes?.count && !search.pipes?.groups.length;
+  return one && !onlyCounts ? withStats(search, { figures: [figure(one.text)], steps: [] }) : withPipes(search.terms);
 }
 
 // groupFilter is the filter of LogQL for the lines of a row.

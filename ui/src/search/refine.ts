@@ -7,6 +7,8 @@ import { isSearch } from './terms';
 // the other terms.
 export interface Search extends Translation {
   text: string;
+  // advice has the notes on its terms alone, once they have come.
+  advice?: string[];
 }
 
 // everything is the search without a term. An empty bar shows no lines.
@@ -69,7 +71,7 @@ export async function searchOf(text: string, start: number, end: number, signal?
 export const logqlOf = async (text: string, start: number, end: number, signal?: AbortSignal) =>
   (await searchOf(text, start, end, signal))?.logql ?? text;
 
-export const hasSubsearch = (logql: string) => /[:=]\[found[ \]]/.test(logql);
+export const hasSubsearch = (logql: string) => /[:=]\[found(\]| \\?")/.test(logql);
 export const needsRange = 'in(…) takes its values from one time range, so a live tail or an alert cannot have it.';
 
 export const isPipe = (term: string) => /^\|\s/.test(term);

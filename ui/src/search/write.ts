@@ -23,10 +23,10 @@ function nameOf({ name, path = '', from }: Value): string {
 // nameText writes the name of a field or a column in a pipe.
 export const nameText = (name: string) => (/^(?!by$)[\p{L}@][\p{L}\p{M}\w.]*$/iu.test(name) ? name : phrase(name));
 
-// fieldText names a value in a pipe, where service and level alone are those of the entry, and not its fields.
+// fieldText names a value in a pipe, where service alone is that of the stream, and not a field.
 export function fieldText(value: Value): string {
   const name = nameOf(value);
-  const isHidden = /^(service|level)$/i.test(name) && (value.from === 'json' || value.from === 'logfmt');
+  const isHidden = /^service$/i.test(name) && (value.from === 'json' || value.from === 'logfmt');
   return name[0] === '"' ? name : nameText(isHidden ? `${name}_extracted` : name);
 }
 

@@ -18,9 +18,10 @@ export const versusText = (versus: Asked['versus'], start: number, end: number) 
 // useBefore loads what the other time had, moved to where it is compared.
 export function useBefore(shown: Shown | null, versus: Asked['versus']): { bars: Bar[] | null; series: Series[] | null } {
   const [found, set] = useState<{ tag: string; bars: Bar[] | null; series: Series[] | null } | null>(null);
+  const tag = `${shown?.tag} ${shown?.query}`;
   useEffect(() => {
     if (!shown || !versus) { set(null); return; }
-    const stop = new AbortController(), { start, end, step, query, tag } = shown, by = offsetOf(versus, start, end);
+    const stop = new AbortController(), { start, end, step, query } = shown, by = offsetOf(versus, start, end);
     const log = logPart(query);
     if (shown.answer.kind === 'series') {
       queryRange({ query, start: start - by, end: end - by, step: `${step / 1e3}` }, 'Source=ui', stop.signal).then((a) => set({
@@ -32,8 +33,8 @@ export function useBefore(shown: Shown | null, versus: Asked['versus']): { bars:
       }), () => undefined);
     }
     return () => stop.abort();
-  }, [shown?.tag, versus]);
-  return found && found.tag === shown?.tag ? found : { bars: null, series: null };
+  }, [tag, versus]);
+  return found && found.tag === tag ? found : { bars: null, series: null };
 }
 
 // change says how a number moved: "new", "7×" or "+4 %". up marks what rose so much that one should look at it.

@@ -1,10 +1,11 @@
 import { Icon } from '../../icons/icon';
-import { chartable, figure, statsOf, withStats } from '../../search/pipes';
+import { chartable, chosen, figure, statsOf, withStats } from '../../search/pipes';
+import type { Search } from '../../search/refine';
+import { param } from '../../url';
 import type { Asked } from '../asked';
 import { type Field, isGroup, pipeName } from '../fields/catalogue';
 import { FieldPick } from '../fields/fieldpick';
 import { Pick } from '../pick';
-import type { Shown } from '../shown';
 import { type Figure, figures } from './figures';
 import { canSplit, splitBy, withFigure } from './split';
 
@@ -12,16 +13,18 @@ import { canSplit, splitBy, withFigure } from './split';
 const mostValues = 40;
 
 interface Props {
-  shown: Shown;
+  asked: string;
+  search: Search | null;
   fields: Field[];
   run: (query: string, change?: Partial<Asked>) => void;
 }
 
 // Controls choose the function of a chart, and the label or field by which the chart is split. They edit the search or
 // the LogQL, whichever the query bar has.
-export function Controls({ shown: { asked, search, column }, fields, run }: Props) {
+export function Controls({ asked, search, fields, run }: Props) {
   if (!search && !canSplit(asked)) return null;
   const columns = chartable(search?.pipes);
+  const column = chosen(columns, param('column'));
   const setFunction = (to: string) => {
     if (!search || !column) return run(withFigure(asked, to as Figure)!);
     const text = column.text.replace(/^[\w.]+/, to);

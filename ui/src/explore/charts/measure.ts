@@ -68,7 +68,7 @@ export function countsLines(query: string): boolean {
 
 export function unitOf(query: string): Unit {
   // This is how the store writes share(…), and an alert has it in per cent.
-  const share = /^\(*(100 \* )?\(+sum.* or \(?0 \* sum.* \/ sum.*(\)|>= \d+)$/s.exec(query);
+  const share = /^\(*(100 \* )?\(+sum[^{]*\(count_over_time\(.*__search__.*\]\)\) or \(?0 \* (sum.*?\]\)\))\)+ \/ \2\)*( and \(?\2 >= \d+\)*)?( [<>] [\d.]+\)?)?$/s.exec(query);
   if (share) return share[1] ? '%' : 'ratio';
   const top = parse(query).topNode;
   return isAge(top, query) ? 's' : unit(top, query) ?? '';

@@ -3,6 +3,7 @@ import type { Series } from '../../api';
 import { Icon } from '../../icons/icon';
 import { addMatcher, addStage, logPart, quote, selectorOf } from '../../logql';
 import { Name } from '../../parts';
+import type { Search } from '../../search/refine';
 import { SortHead, sortOf } from '../../sort';
 import { local } from '../../time';
 import { amend, param } from '../../url';
@@ -57,10 +58,10 @@ export function filled(all: Series[], start: number, end: number, step: number):
   return all.map((s) => { const there = new Map(s.values); return { ...s, values: times.map((t): [number, string] => [t, there.get(t) ?? '0']) }; });
 }
 
-interface Props { shown: Shown; fields: Field[]; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string, change?: Partial<Asked>) => void }
+interface Props { shown: Shown; edited: Search | null; fields: Field[]; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string, change?: Partial<Asked>) => void }
 
 // Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
-export function Metric({ shown, fields, was: other, compare, actions, panel, zoom, run }: Props) {
+export function Metric({ shown, edited, fields, was: other, compare, actions, panel, zoom, run }: Props) {
   const { query, answer, start, end, step, search, column } = shown, groups = search?.pipes?.groups ?? [];
   const [copied, setCopied] = useState('');
   const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
@@ -86,7 +87,7 @@ export function Metric({ shown, fields, was: other, compare, actions, panel, zoo
   const showLines = async (s: Series) => run(search ? await linesOfRow(search, groups.map((g) => s.metric[g.label!] ?? ''), shown) : linesOf(query, s), search ? { tab: 'lines' } : {});
   return (
     <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">
-      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}<Controls shown={shown} fields={fields} run={run} />{compare}
+      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}<Controls asked={shown.asked} search={edited} fields={fields} run={run} />{compare}
         <button class="b quiet" title="Copy as a Grafana panel" onClick={() => panel().then((done) => { setCopied(done ? 'Copied' : 'Copy failed'); setTimeout(() => setCopied(''), 4000); })}><Icon name="layout-dashboard" /><span aria-live="polite">{copied || 'Panel'}</span></button>
         <Pick icon="download" label="Download" title="Download as CSV or JSON" pick={(form) => (form === 'csv' ? save('series.csv', 'text/csv', csv(series)) : save('series.json', 'application/json', JSON.stringify(series)))}><option value="csv">CSV</option><option value="json">JSON</option></Pick></header>
       <Chart series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />

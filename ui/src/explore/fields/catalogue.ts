@@ -95,6 +95,12 @@ const created = (name: string): Field => ({
   recent: false,
 });
 
+export const partOfRequest = (name: string): Field => ({
+  ...created(name),
+  sources: ['access'],
+  type: accessTypes[name] ?? 'string',
+});
+
 function readAsSearch(field: Field) {
   const { name, stage } = searched(field.id);
   Object.assign(field, { name, stage });
@@ -221,6 +227,6 @@ export async function loadCatalogue(
   const hasDuration = requests?.entries.some((entry) => entry.meta.request?.duration);
   const parts = (requests?.entries.length ? ['route', ...(hasDuration ? ['duration'] : [])] : [])
     .filter((name) => ![...labels, ...fields].some((field) => field.name === name))
-    .map((name): Field => ({ ...created(name), sources: ['access'], type: accessTypes[name] ?? 'string' }));
+    .map(partOfRequest);
   return { fields: [...labels, ...fields], parts, warnings: [...(whole?.warnings ?? []), ...warnings] };
 }

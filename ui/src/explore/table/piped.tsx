@@ -5,7 +5,7 @@ import { Icon } from '../../icons/icon';
 import { anyError } from '../../level';
 import { Loading, Notice } from '../../parts';
 import { chartable, figure, isSort, type Stats, sortedBy, statsOf, withStats } from '../../search/pipes';
-import { withPipes } from '../../search/refine';
+import { type Search, withPipes } from '../../search/refine';
 import { nameText } from '../../search/write';
 import { count } from '../../units';
 import type { Asked } from '../asked';
@@ -20,12 +20,14 @@ import { linesOfRow } from './rowlines';
 
 interface Props {
   shown: Shown;
+  // edited is the search that clicks change. It is ahead of the table while that loads.
+  edited: Search;
   stale: boolean;
   fields: Field[];
   run: (query: string, change?: Partial<Asked>) => void;
 }
 
-export function PipedTable({ shown, stale, fields, run }: Props) {
+export function PipedTable({ shown, edited, stale, fields, run }: Props) {
   const search = shown.search!;
   const { histogram, steps } = search.pipes!;
   const { columns, rows, groups, cut, warnings } = shown.table!;
@@ -52,7 +54,7 @@ export function PipedTable({ shown, stale, fields, run }: Props) {
   const set = (name: string, down: boolean) => {
     const next = sortedBy(steps, name, down);
     const ofHistogram = [`histogram ${nameText(histogram ?? '')}`, ...next.map((step) => step.text)].join(' | ');
-    run(histogram ? withPipes(search.terms, ofHistogram) : withStats(search, { steps: next }));
+    run(histogram ? withPipes(search.terms, ofHistogram) : withStats(edited, { steps: next }));
   };
   const download = () =>
     finish(cut ? searchTable({ q: search.text }, shown) : Promise.resolve({ rows, warnings }), (all) =>
@@ -63,20 +65,18 @@ export function PipedTable({ shown, stale, fields, run }: Props) {
   return (
     <>
       <div class="tools grouping">
-        {histogram ? (
-          <FieldPick
-            icon="chart-column"
-            label="Histogram of"
-            text={`Histogram of ${histogram}`}
-            fields={fields.filter(isNumber)}
-            pick={(field) => run(withPipes(search.terms, `histogram ${pipeName(field!)}`))}
-          />
-        ) : (
-          <Columns shown={shown} stale={stale} fields={fields} run={run} />
-        )}
+        {!histogram && <Columns edited={edited} fields={fields} run={run} />}
+        <FieldPick
+          icon="chart-column"
+          label="Histogram of"
+          text={histogram && `Histogram of ${histogram}`}
+          fields={fields.filter(isNumber)}
+          none={histogram && '(none)'}
+          pick={(field) => run(withPipes(search.terms, field ? `histogram ${pipeName(field)}` : 'stats count()'))}
+        />
         <span class="grow" />
         {chartable(search.pipes).length > 0 && (
-          <button type="button" class="b quiet" onClick={() => run(search.text, { tab: 'chart' })}>
+          <button type="button" class="b quiet" onClick={() => run(edited.text, { tab: 'chart' })}>
             <Icon name="chart-line" />
             Chart
           </button>
@@ -104,8 +104,7 @@ export function PipedTable({ shown, stale, fields, run }: Props) {
 }
 
 // Columns adds and removes the groups and the figures of a table.
-function Columns({ shown, fields, run }: Props) {
-  const search = shown.search!;
+function Columns({ edited: search, fields, run }: Pick<Props, 'edited' | 'fields' | 'run'>) {
   const { by, figures, steps } = statsOf(search);
   const edit = (change: Partial<Stats>) => run(withStats(search, change));
   const add = (...more: Stats['figures']) => edit({ figures: [...figures, ...more] });
