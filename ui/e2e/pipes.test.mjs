@@ -307,7 +307,7 @@ test('a ratio becomes an alert for each service with enough lines, and opens aga
   await becomes(alerts, [['shop', 'ErrorShareHigh in api: expected at most 5 % over 150m, found 12.8 %', true]]);
 
   const search = '* | stats share(level>=error) by service';
-  await open(page, (await delivered('ErrorShareHigh'))[0].generatorURL.split('#/')[1]);
+  await page.goto((await delivered('ErrorShareHigh'))[0].generatorURL);
   await page.getByRole('heading', { name: 'share(level>=error) by service' }).waitFor();
   await open(page, 'alerts');
   await becomes(() => page.locator('.watched code').textContent(), search);
