@@ -30,6 +30,9 @@ func TestLinesAgainstPlain(t *testing.T) {
 		}
 		for i := range 20 {
 			text := r.MetricQuery(i % 4)
+			for strings.Contains(text, ":[found") { // A rule refuses the list of a subsearch.
+				text = r.MetricQuery(i % 4)
+			}
 			expr, err := syntax.Parse(text)
 			require.NoError(t, err, text)
 			samples, _, err := (&refeval.Metric{Entries: entries}).At(expr.(syntax.SampleExpr), epoch.UnixNano())
