@@ -5,6 +5,7 @@ import (
 	"flag"
 	"log"
 	"os"
+	"strings"
 	"time"
 
 	"logstore/pkg/logql/logqltest/refeval"
@@ -87,7 +88,7 @@ func isNew(query string) bool {
 	if err != nil {
 		return false
 	}
-	found := syntax.UnwrapsTimestamp(expr)
+	found := syntax.UnwrapsTimestamp(expr) || strings.Contains(query, ":[found")
 	syntax.Walk(expr, func(e syntax.Expr) {
 		if call, ok := e.(*syntax.Call); ok {
 			_, constant := call.Constant()
