@@ -76,7 +76,7 @@ test('any two times are compared', async () => {
   }
   await inspect('incident-times');
   await button('Compare', changed.getByRole('form')).click();
-  await changed.getByText('Baseline counts are scaled').waitFor();
+  await changed.getByText(/changed most come first.*Baseline counts are scaled/).waitFor();
   assert.match(await changed.locator('tbody tr').first().textContent(), /cron.*gone≈ 90/);
   assert.equal((await params()).before, `${times[2]}-${times[3]}`);
 });
