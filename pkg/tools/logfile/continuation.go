@@ -76,7 +76,7 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 	level := levelOf(bytes.Join([][]byte{r.pending.Text, line}, []byte{'\n'}))
 	r.report.takesErrors = level.IsError()
 	switch {
-	case r.report.takesErrors, isMessageOf(r.pending.Text, line, r.blank > 0):
+	case r.report.takesErrors, r.blank > 0 && isMessageOf(r.pending.Text, line):
 		return false
 	case level != logline.Warn:
 		return true

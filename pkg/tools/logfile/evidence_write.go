@@ -3,7 +3,6 @@ package logfile
 import (
 	"bytes"
 	"regexp"
-	"strings"
 
 	"logstore/pkg/format/logline"
 )
@@ -28,14 +27,6 @@ var (
 // logger's name differs from a heading in the blank that the logger writes after the colon.
 var shortMessage = regexp.MustCompile(`(?: \pL+:|--\s*|\pL\(\S*\)| \pL+ \[\d+\])$`)
 
-// loggerEnd matches the end of a header that names its logger.
-var loggerEnd = regexp.MustCompile(`(?:` + strings.Join([]string{
-	`\w[.:]+\w\S* *[:|-]`,  // "c.a.Shop :", "shop:report:7 -"
-	`[\]|-] +\S+ +[:|-]`,   // "[main] Shop -", "shop - INFO -"
-	` -- \S*:`,             // Ruby
-	`\.\w+\](?: \(\S+\))?`, // "[c.a.Shop] (main)"
-}, "|") + `)$`)
-
 // toolPrefix matches how a tool begins a complaint: with its name or its level, and a colon.
 var toolPrefix = regexp.MustCompile(`^(?:[a-z./]\S*|(?:[a-z]\S*|Fatal) error|Fatal|FATAL|ERROR): `)
 
@@ -47,16 +38,15 @@ func (l *sourceLine) hasNoMessage() bool {
 	return h.Level != logline.NoLevel && (endsWithLevel || lastField.Match(h.Message) || category.Match(h.Message))
 }
 
-// isMessageOf reports whether an unindented line is the message that the header above it lacks. To join the line may
-// hide an error, and a script's "[2/3]" looks like an empty header. So a blank line must set the line off, or the
-// header must end as only a logger's does.
-func isMessageOf(header, line []byte, afterBlank bool) bool {
+// isMessageOf reports whether an unindented line after a blank one is the message that the header above them lacks.
+// Without the blank line, it could as well be the failure of a tool that a script has called after an empty message.
+func isMessageOf(header, line []byte) bool {
 	if bytes.IndexByte(header, '\n') >= 0 {
 		return false
 	}
 	header = withoutColors(header, new([]byte))
 	head := sourceLine{text: bytes.TrimRight(header, " \t")}
-	isEmpty := head.hasNoMessage() && (afterBlank && !shortMessage.Match(header) || loggerEnd.Match(head.text))
+	isEmpty := head.hasNoMessage() && !shortMessage.Match(header)
 	if !isEmpty || isClass(logline.ReportLineOf(line)) {
 		return false
 	}
@@ -106,7 +96,7 @@ func (e *evidence) isBelowHeader(line *sourceLine) bool {
 	}
 	if line.indent() <= e.head.indent() {
 		isSetOff := e.afterBlank && e.last == e.head
-		return isSetOff && !line.beginsEvent() && isMessageOf(e.head.Text[e.head.prefix:], line.text, true)
+		return isSetOff && !line.beginsEvent() && isMessageOf(e.head.Text[e.head.prefix:], line.text)
 	}
 	if !e.head.hasNoMessage() {
 		return false

@@ -84,7 +84,8 @@ func TestAHeaderWithoutAMessageKeepsTheTextBelowIt(t *testing.T) {
 		"2025-03-14 08:15:01 WARN [main] c.a.Shop - ",
 	}
 	for _, header := range named {
-		checkIn(t, "plain", infoLine, header+"\n"+text, header+"\nError: none", errorLine)
+		// Without a blank line, the text may be the failure of a tool.
+		checkIn(t, "plain", infoLine, header, text, header, "npm error code E404", errorLine)
 	}
 	for _, header := range append(named,
 		"2025-03-14 08:15:01 DEBUG shop: ",
@@ -116,6 +117,7 @@ func TestAnEmptyHeaderHidesNoErrorOfATool(t *testing.T) {
 	for _, message := range []string{
 		"", "[db]", "[2/3]", "(1/3)", "-", "Deploying -", "Output: ", "processing ids: [3]", "Started worker pid=[123]",
 		"Steps:", "------", "backup(orders)", "Started process [7]", "started ", "[db] Output: ",
+		"shop.backup: ", "shop.example.com:", "[main] Shop - ", "[c.a.Shop] (main) ",
 	} {
 		for _, failure := range []string{toolErrors[0], "Error response from daemon: no such image"} {
 			checkIn(t, "plain", infoLine, at+message, failure, infoLine)
