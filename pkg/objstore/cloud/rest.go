@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -176,6 +177,9 @@ func (b *httpBucket) refused(resp *http.Response, text []byte) error {
 	e.RequestID = cmp.Or(resp.Header.Get("X-Ms-Request-Id"), resp.Header.Get("X-Guploader-Uploadid"))
 	if e.Status == http.StatusNotFound && !b.missingBucket(e.Code, e.Message) {
 		return objstore.ErrNotFound
+	}
+	if slices.Contains(archivedCodes, e.Code) {
+		e.Err = objstore.ErrArchived
 	}
 	e.Unauthenticated = mayBeOutdated(e)
 	e.Throttled = e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable

@@ -32,6 +32,10 @@ var passingCodes = []string{
 	"ExistingObjectIsDirectory",
 }
 
+// Error codes of S3 and Azure for an object that cannot be read until it is restored. Google has no such state. A
+// refused encryption key does not belong here: it would make all objects seem lost.
+var archivedCodes = []string{"InvalidObjectState", "BlobArchived", "BlobBeingRehydrated"}
+
 // requestError converts an error of the SDK to this package's: ctx is the caller's context, attempt the one of the
 // request.
 func requestError(ctx, attempt context.Context, err error) error {
@@ -74,7 +78,7 @@ func answerError(answer *awshttp.ResponseError, err error) error {
 	if e.Status == http.StatusNotFound && e.Code != "NoSuchBucket" {
 		return objstore.ErrNotFound
 	}
-	if e.Code == "InvalidObjectState" {
+	if slices.Contains(archivedCodes, e.Code) {
 		e.Err = objstore.ErrArchived
 	}
 	e.Unauthenticated = mayBeOutdated(e)
