@@ -1,6 +1,7 @@
 package cloud
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -44,6 +45,12 @@ func (c S3Config) resolve() (s3Endpoint, error) {
 		if u, err = ParseS3URL(c.URL); err != nil {
 			return s3Endpoint{}, err
 		}
+	}
+	// A bare s3:/// says nothing. In a longer URL the host may be an unset variable, so AWS is not assumed.
+	isBare := u.AccessKeyID == "" && len(u.Buckets) == 0
+	if !isBare && cmp.Or(u.Host, u.Region, c.Endpoint, c.Region) == "" {
+		return s3Endpoint{}, fmt.Errorf("%w: it names no host and no region: add one, or set endpoint or region",
+			ErrBadS3URL)
 	}
 	t := s3Endpoint{region: c.Region, buckets: c.BucketNames}
 	if err := t.setCredentials(c, u); err != nil {

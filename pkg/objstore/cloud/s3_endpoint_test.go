@@ -48,6 +48,12 @@ func TestS3Target(t *testing.T) {
 		endpoint: "http://other:1", insecure: true, pathStyle: true, buckets: []string{"x", "y"},
 	})
 	f("default chain on AWS", func(c *S3Config) { c.BucketNames = []string{"b"} }, s3Endpoint{})
+	for _, bare := range []string{"s3:///", "s3://"} {
+		f(bare, func(c *S3Config) { c.URL, c.BucketNames = bare, []string{"b"} }, s3Endpoint{})
+	}
+	f("region beside a URL", func(c *S3Config) { c.URL, c.Region = "s3:///b", "r" }, s3Endpoint{region: "r"})
+	f("end point beside a URL", func(c *S3Config) { c.URL, c.Endpoint = "s3://k:s@/b", "minio" },
+		fromURL(s3Endpoint{endpoint: "https://minio", pathStyle: true}))
 
 	host := func(endpoint string, want s3Endpoint) {
 		t.Helper()

@@ -36,6 +36,7 @@ var (
 //
 //	s3://[key:secret@]host[:port][/bucket]      an end point
 //	s3://[key:secret@]region[/bucket]           AWS in that region
+//	s3://[key:secret@][/bucket]                 other settings say where
 //
 // Real configurations paste the secret as it is, so this is no parser of RFC 3986: the part before the last @ is the
 // credentials, and all but the first colon and everything after it, slashes too, is the secret. Percent signs are
@@ -60,7 +61,8 @@ func ParseS3URL(raw string) (S3URL, error) {
 		}
 	}
 	host, path, _ := strings.Cut(rest, "/")
-	if err := checkHost(host); err != nil {
+	omitsHost := host == "" && u.Scheme == ""
+	if err := checkHost(host); err != nil && !omitsHost {
 		return u, fmt.Errorf("%w: %w", ErrBadS3URL, err)
 	}
 	if awsRegion.MatchString(host) {
