@@ -176,7 +176,19 @@ func (c *redisClient) shard(ctx context.Context, key string) *breaker {
 	if err != nil {
 		return whole
 	}
-	return c.breaker(master.Options().Addr)
+	shard := c.breaker(master.Options().Addr)
+	if shard.isDown() {
+		c.followFailover(ctx) // The next probe may be many seconds away.
+	}
+	return shard
+}
+
+// followFailover asks a cluster for its masters, in the background and one request at a time. A dead master cannot
+// redirect to the replica that has taken over, and by itself the client asks only once a minute.
+func (c *redisClient) followFailover(ctx context.Context) {
+	if cluster, ok := c.current().(*redis.ClusterClient); ok {
+		cluster.ReloadState(ctx)
+	}
 }
 
 func (c *redisClient) breaker(addr string) *breaker {
@@ -253,6 +265,7 @@ func pipelined(ctx context.Context, client redis.UniversalClient, fill func(redi
 
 // probe probes the server that has a key.
 func (c *redisClient) probe(ctx context.Context, key string) error {
+	c.followFailover(ctx)
 	return probeServer(ctx, c, key, c.timeout)
 }
 
