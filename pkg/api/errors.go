@@ -70,7 +70,7 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 			call.err = err
 		}
 	}
-	if isOTLP(r) {
+	if failsAsOTLP(r) {
 		writeOTLPError(w, r, status, text)
 		return
 	}

@@ -3,23 +3,29 @@ package api
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
 )
 
-const (
-	// grpcPrefixSize is the size of the flag for compression and of the length, which precede a message.
-	grpcPrefixSize = 5
-	// grpcEncodings are the compressions that wire.ReadOTLP supports.
-	grpcEncodings = "identity,gzip,zstd,lz4"
-)
+// grpcPrefixSize is the size of the flag for compression and of the length, which precede a message.
+const grpcPrefixSize = 5
+
+// grpcEncodings returns the compressions that the route of a path supports.
+func grpcEncodings(path string) string {
+	const common = "identity,gzip,zstd,lz4"
+	if path == pathPush {
+		return common + ",deflate,snappy"
+	}
+	return common
+}
 
 // Violations of gRPC's protocol. grpcCode has their codes.
 var (
 	errGRPCCount    = errors.New("the call must have exactly one message")
-	errGRPCEncoding = errors.New("the compression in grpc-encoding is not supported: use one of " + grpcEncodings)
+	errGRPCEncoding = errors.New("the compression in grpc-encoding is not supported")
 	errGRPCFlag     = errors.New("the compressed flag must be 0, or 1 with a compression in grpc-encoding")
 	errGRPCCut      = errors.New("the call ends within its message")
 )
@@ -52,8 +58,9 @@ func openGRPCMessage(r *http.Request) (*grpcMessage, error) {
 	if prefix[0] != 1 || m.encoding == "" || m.encoding == "identity" {
 		return nil, errGRPCFlag
 	}
-	if !slices.Contains(strings.Split(grpcEncodings, ","), m.encoding) {
-		return nil, errGRPCEncoding
+	supported := grpcEncodings(r.URL.Path)
+	if !slices.Contains(strings.Split(supported, ","), m.encoding) {
+		return nil, fmt.Errorf("%w: use one of %s", errGRPCEncoding, supported)
 	}
 	return m, nil
 }

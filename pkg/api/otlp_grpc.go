@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,12 +23,14 @@ import (
 	"logstore/pkg/push/wire"
 )
 
-// OTLP/gRPC is served on the HTTP port. A call has the message of OTLP/HTTP behind a prefix, so it is turned into that
-// request, and the answer is turned back. Users, tenants, limits, rules and metrics are then the same for both. A gRPC
-// server would read and decompress the message before the credentials are checked, and outside the memory budget.
+// OTLP/gRPC and Loki's gRPC push are served on the HTTP port. A call has the message of an HTTP push behind a prefix,
+// so it is turned into that request, and the answer is turned back. Users, tenants, limits, rules and metrics are then
+// the same for both. A gRPC server would read and decompress the message before the credentials are checked, and
+// outside the memory budget.
 
 const (
 	grpcContentType = "application/grpc"
+	grpcLokiPush    = "/logproto.Pusher/Push"
 	// maxGRPCText keeps an error, which is sent in two headers, within the 8 KiB that clients accept.
 	maxGRPCText = 1500
 )
@@ -39,22 +40,35 @@ func isGRPC(r *http.Request) bool {
 	return r.ProtoMajor == 2 && r.Method == http.MethodPost && kind == grpcContentType
 }
 
-// serveGRPC answers any gRPC call. Only the calls of OTLP reach a route.
-func (a *API) serveGRPC(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Content-Type", grpcContentType)
-	w.Header().Set("Grpc-Accept-Encoding", grpcEncodings)
+// pathOfGRPC returns the path of the route that serves a method, or "" if there is none.
+func pathOfGRPC(method string) string {
+	if method == grpcLokiPush {
+		return pathPush
+	}
+	for _, signal := range otlpSignals {
+		if method == "/opentelemetry.proto.collector."+signal.service+"/Export" {
+			return signal.path
+		}
+	}
+	return ""
+}
 
-	signal := slices.IndexFunc(otlpSignals, func(s otlpSignal) bool {
-		return r.URL.Path == "/opentelemetry.proto.collector."+s.service+"/Export"
-	})
-	if signal < 0 {
-		writeGRPCError(w, code.Code_UNIMPLEMENTED, "unknown method: this port takes only OTLP logs over gRPC", 0)
+// serveGRPC answers any gRPC call. Only pushes reach a route.
+func (a *API) serveGRPC(w http.ResponseWriter, r *http.Request) {
+	path := pathOfGRPC(r.URL.Path)
+	w.Header().Set("Content-Type", grpcContentType)
+	w.Header().Set("Grpc-Accept-Encoding", grpcEncodings(path))
+	if path == "" {
+		const text = "unknown method: over gRPC, this port takes only OTLP logs and " + grpcLokiPush
+		writeGRPCError(w, code.Code_UNIMPLEMENTED, text, 0)
 		return
 	}
 
 	r = r.Clone(r.Context())
-	r.URL = &url.URL{Path: otlpSignals[signal].path}
-	r.Header.Set("Content-Type", wire.OTLPAnswerType(false))
+	r.URL = &url.URL{Path: path}
+	if isOTLP(r) { // Loki's push keeps its content type, which tells the route that the message is not a snappy block.
+		r.Header.Set("Content-Type", wire.OTLPAnswerType(false))
+	}
 
 	restartTimeout := a.suspendWriteTimeout(w)
 	answer := &grpcAnswer{header: http.Header{}}
@@ -76,7 +90,7 @@ func (a *API) routeGRPC(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// grpcAnswer is an http.ResponseWriter that keeps an answer of OTLP/HTTP.
+// grpcAnswer is an http.ResponseWriter that keeps the answer of a route.
 type grpcAnswer struct {
 	header http.Header
 	status int
@@ -97,6 +111,7 @@ func (g *grpcAnswer) Write(p []byte) (int, error) {
 // writeTo sends the answer as gRPC.
 func (g *grpcAnswer) writeTo(w http.ResponseWriter) {
 	if g.status < http.StatusMultipleChoices {
+		w.Header()["Content-Length"] = nil // With a length, curl stops reading before the trailers.
 		message := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(g.body)))
 		_, _ = w.Write(append(message, g.body...)) // The client may be disconnected.
 		w.Header().Set(http.TrailerPrefix+"Grpc-Status", "0")

@@ -15,6 +15,11 @@ import (
 )
 
 func TestGRPCStatus(t *testing.T) {
+	t.Run("OTLP", func(t *testing.T) { testGRPCStatus(t, grpcExport, "deflate") })
+	t.Run("Loki", func(t *testing.T) { testGRPCStatus(t, grpcPush, "br") })
+}
+
+func testGRPCStatus(t *testing.T, method, unknown string) {
 	compressed := "\x01" + grpcRecord[1:]
 	for name, c := range map[string]struct {
 		body     string
@@ -24,8 +29,8 @@ func TestGRPCStatus(t *testing.T) {
 		text     string
 	}{
 		"empty message":       {body: "\x00\x00\x00\x00\x00"},
-		"unused compression":  {body: grpcRecord, encoding: "deflate"},
-		"unknown compression": {body: compressed, encoding: "deflate", want: code.Code_UNIMPLEMENTED, text: "gzip"},
+		"unused compression":  {body: grpcRecord, encoding: unknown},
+		"unknown compression": {body: compressed, encoding: unknown, want: code.Code_UNIMPLEMENTED, text: "gzip"},
 		"unnamed compression": {body: compressed, want: code.Code_INTERNAL, text: "grpc-encoding"},
 		"identity":            {body: compressed, encoding: "identity", want: code.Code_INTERNAL},
 		"corrupt gzip":        {body: compressed, encoding: "gzip", want: code.Code_INTERNAL},
@@ -43,6 +48,7 @@ func TestGRPCStatus(t *testing.T) {
 			want:    code.Code_UNAVAILABLE,
 			text:    `{a="b"}, 1/s; 5%2520 %C3%B6%0A~%7F`,
 		},
+		"blocked without an error": {body: grpcRecord, failure: &distributor.PushError{Status: 260, Text: "blocked"}},
 		"partly blocked with a server error": {
 			body:    grpcRecord,
 			failure: &distributor.PushError{Status: 507, Refused: 1, Stored: 1},
@@ -50,7 +56,7 @@ func TestGRPCStatus(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := httptest.NewRequest(http.MethodPost, grpcExport, strings.NewReader(c.body))
+			r := httptest.NewRequest(http.MethodPost, method, strings.NewReader(c.body))
 			r.ProtoMajor = 2
 			r.Header.Set("Content-Type", "application/grpc")
 			r.Header.Set("Grpc-Encoding", c.encoding)

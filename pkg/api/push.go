@@ -22,9 +22,13 @@ func header(r *http.Request) wire.Header {
 // storedHeader has the number of stored lines if others of the push were rejected.
 const storedHeader = "X-Logstore-Stored"
 
-// push takes snappy protobuf or JSON. The good entries are stored even if others are rejected.
+// push takes snappy protobuf, JSON or a gRPC message. The good entries are stored even if others are rejected.
 func (a *API) push(w http.ResponseWriter, r *http.Request) error {
-	req, err := wire.ReadPush(r.Body, header(r), a.readOptions(r))
+	read := wire.ReadPush
+	if isGRPC(r) {
+		read = wire.ReadGRPCPush
+	}
+	req, err := read(r.Body, header(r), a.readOptions(r))
 	if err != nil {
 		return unreadable(r, err)
 	}
@@ -99,6 +103,9 @@ func (a *API) pushOTLP(w http.ResponseWriter, r *http.Request) error {
 // isOTLP reports whether a request comes from an exporter of OTLP.
 func isOTLP(r *http.Request) bool { return r.URL.Path == pathOTLP || r.URL.Path == pathOTLPShort }
 
+// failsAsOTLP reports whether a request's errors have the form of OTLP, and its statuses for a retry.
+func failsAsOTLP(r *http.Request) bool { return isOTLP(r) || isGRPC(r) }
+
 // isPush reports whether a request is a push in any protocol.
 func isPush(r *http.Request) bool {
 	return r.URL.Path == pathPush || r.URL.Path == pathPushLegacy || isOTLP(r)
@@ -133,9 +140,9 @@ func temporary(status int) bool {
 
 // pushStatus returns the status to send for a failed push: if the failure is temporary, one that all clients retry.
 func pushStatus(r *http.Request, status int, err error) int {
-	// Loki's clients get block_ingestion_status_code as the operator has chosen it.
+	// Loki's HTTP clients get block_ingestion_status_code as the operator has chosen it.
 	_, chosen := errors.AsType[*statusError](err)
-	verbatim := chosen && !isOTLP(r) && r.Context().Err() == nil
+	verbatim := chosen && !failsAsOTLP(r) && r.Context().Err() == nil
 	if temporary(status) && !retryable(status) && !verbatim {
 		return http.StatusServiceUnavailable
 	}

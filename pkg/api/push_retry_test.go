@@ -25,10 +25,12 @@ import (
 )
 
 const (
+	// otlpRecord also decodes as Loki's push message.
 	otlpRecord = "\x0a\x06\x12\x04\x12\x02\x38\x01"
 	grpcRecord = "\x00\x00\x00\x00\x08" + otlpRecord
 	lokiRecord = `{"streams":[{"stream":{"a":"b"},"values":[["1","line"]]}]}`
 	grpcExport = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
+	grpcPush   = "/logproto.Pusher/Push"
 )
 
 // pushProtocol is a way to push, with its statuses for success and for a retry.
@@ -47,6 +49,7 @@ var pushProtocols = map[string]pushProtocol{
 	"OTLP":          {false, "/v1/logs", "application/x-protobuf", otlpRecord, "200", "503"},
 	"OTLP on HTTP2": {true, "/otlp/v1/logs", "application/x-protobuf", otlpRecord, "200", "503"},
 	"gRPC":          {true, grpcExport, "application/grpc", grpcRecord, "0", "14"},
+	"Loki on gRPC":  {true, grpcPush, "application/grpc", grpcRecord, "0", "14"},
 }
 
 // pushAPI returns an API whose pushes end as store says.
@@ -90,7 +93,8 @@ func (p pushProtocol) connect(t *testing.T, store func(context.Context) error) f
 		defer resp.Body.Close()
 		_, err = io.Copy(io.Discard, resp.Body)
 		require.NoError(t, err)
-		if p.path == grpcExport {
+		if p.contentType == "application/grpc" {
+			require.LessOrEqual(t, resp.ContentLength, int64(0), "a client may stop reading before the trailers")
 			return resp.Header.Get("Grpc-Status") + resp.Trailer.Get("Grpc-Status")
 		}
 		return fmt.Sprint(resp.StatusCode)

@@ -24,6 +24,7 @@ import (
 func (a *App) rpcConfig() (rpc.Config, error) {
 	c := a.set.RPC
 	c.Tracer, c.Network = a.tracer, a.env.Network
+	c.HTTPPort = a.cfg.Server.HTTPListenPort
 	if !a.set.Clustered {
 		// No member exists that could call, and a call would bypass whatever guards the HTTP port. So the store asks for
 		// a secret that nobody knows. Health checks need none.

@@ -28,6 +28,8 @@ type Config struct {
 	// OldSecret (logstore.auth.old_cluster_secret) is the previous secret. It is sent and accepted as well, so that the
 	// secret can be rotated member by member.
 	OldSecret string
+	// HTTPPort (server.http_listen_port) is named to clients that push to the wrong port; 0: it is not known.
+	HTTPPort int
 	// Tracer starts the spans of incoming calls; nil: there are none.
 	Tracer *trace.Tracer
 	// MaxMessage bounds the size of a message, which may have several frames.

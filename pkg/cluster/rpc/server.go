@@ -129,9 +129,7 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	method, _ := grpc.MethodFromServerStream(stream)
 	name, ok := strings.CutPrefix(method, service)
 	if !ok {
-		return status.Errorf(codes.Unimplemented, "unknown method %s: this port is only for the members of the cluster. "+
-			"Only logs are stored: send OTLP, over gRPC or HTTP, to the HTTP port (server.http_listen_port, by default 3100)",
-			method)
+		return s.refuseForeign(method)
 	}
 	ctx := stream.Context()
 	begin := time.Now()
@@ -148,6 +146,16 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	trailer, st := toStatus(err)
 	stream.SetTrailer(trailer)
 	return st
+}
+
+// refuseForeign returns the error for a method of another service, which is most often a push.
+func (s *Server) refuseForeign(method string) error {
+	port := "server.http_listen_port"
+	if s.cfg.HTTPPort != 0 {
+		port += fmt.Sprint(": ", s.cfg.HTTPPort)
+	}
+	return status.Errorf(codes.Unimplemented, "unknown method %s: this port is only for the members of the cluster. "+
+		"Only logs are stored: send OTLP and Loki's pushes, over gRPC or HTTP, to the HTTP port (%s)", method, port)
 }
 
 func (s *Server) run(ctx context.Context, name string, stream grpc.ServerStream) error {

@@ -58,7 +58,7 @@ func (e *SizeError) Error() string {
 	return fmt.Sprintf("%s is larger than %d bytes, the limit %s", what, e.Max, e.Limit)
 }
 
-// DecompressError wraps an error that occurred while the body of an OTLP request was decompressed.
+// DecompressError wraps an error that occurred while the body of an OTLP or gRPC request was decompressed.
 type DecompressError struct{ error }
 
 // Unwrap returns the cause, which may be a limit.

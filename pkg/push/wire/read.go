@@ -65,6 +65,32 @@ func (r *PushRequest) readPush(body io.Reader, h Header, o Options, media string
 	return r.DecodeProto(b)
 }
 
+// ReadGRPCPush is ReadPush for the message of a gRPC call, which is protobuf without a compression of its own. The
+// caller has checked the encoding.
+func ReadGRPCPush(message io.Reader, h Header, o Options) (*PushRequest, error) {
+	r := GetPushRequest()
+	if err := r.readGRPCPush(message, h, o); err != nil {
+		r.Release()
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *PushRequest) readGRPCPush(message io.Reader, h Header, o Options) error {
+	if err := r.read(message, h, o); err != nil {
+		return err
+	}
+	b, err := r.inflate(h.ContentEncoding, o)
+	if h.ContentEncoding == "snappy" {
+		b, err = unsnappyLoosely(r.spare[:cap(r.spare)], b, o)
+	}
+	if err != nil {
+		return DecompressError{err}
+	}
+	r.BodyBytes = len(b)
+	return r.DecodeProto(b)
+}
+
 // pushType returns the content type without its parameters.
 func pushType(contentType string) (string, error) {
 	if contentType == typeProtobuf || contentType == typeJSON {
