@@ -76,6 +76,9 @@ func (l *Loader) apply(text []byte) error {
 	for _, warning := range set.Warnings {
 		l.log.Warn("ingest rule may mask nothing", "warning", warning)
 	}
+	for _, caution := range set.Cautions {
+		l.log.Warn("ingest rule searches more than one field", "warning", caution)
+	}
 	return nil
 }
 

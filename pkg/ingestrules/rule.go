@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model/tenant"
 )
@@ -54,6 +55,8 @@ type Mistake struct {
 type Set struct {
 	// Warnings name the rules that are valid, but probably mistaken. The reader of the file sets them.
 	Warnings []string
+	// Cautions say what the drop rules match that search a name with a wider meaning than one field.
+	Cautions []string
 
 	rules      []*rule
 	collisions *collisions
@@ -64,6 +67,8 @@ type rule struct {
 	Rule
 	matchers []*labels.Matcher
 	filters  *pipeline.Pipeline
+	// terms are those of the rule's searches.
+	terms []*searchexpr.Term
 	// seed makes the samples of different rules independent.
 	seed uint64
 	// masker is nil for Drop.
@@ -93,6 +98,9 @@ func Compile(rules []Rule) (*Set, []Mistake) {
 		check("tenants", checkTenants(r.Tenants))
 		r.compileAction(check)
 		set.rules = append(set.rules, r)
+		if caution := r.caution(); caution != "" {
+			set.Cautions = append(set.Cautions, caution)
+		}
 	}
 	if len(mistakes) > 0 {
 		return nil, mistakes
@@ -134,8 +142,10 @@ func (r *rule) compileMatch() error {
 	}
 	stages, filtersLabels := slices.Clip(query.Stages), false
 	for _, stage := range stages {
-		switch stage.(type) {
-		case *syntax.LineFilter, *syntax.Search:
+		switch stage := stage.(type) {
+		case *syntax.LineFilter:
+		case *syntax.Search:
+			stage.Strict = r.Action == Drop
 		case *syntax.LabelFilterStage:
 			filtersLabels = true
 		default:
@@ -148,7 +158,7 @@ func (r *rule) compileMatch() error {
 		noError := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, "__error__", "")}
 		stages = append(stages, &syntax.LabelFilterStage{Filter: noError})
 	}
-	r.matchers = query.Matchers
+	r.matchers, r.terms = query.Matchers, syntax.SearchedTerms(stages)
 	r.filters, err = pipeline.Build(stages)
 	return err
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // entryReader reads the current entry of a Stream for searches: from its line, or from the columns that replace the
-// line. Only columns can leave a question open.
+// line. Only columns and strict terms can leave a question open.
 type entryReader struct {
 	s *Stream
 	// columns is nil if the line is read.
@@ -77,6 +77,10 @@ func (e *entryReader) matches(t *term) truth {
 		return no
 	}
 
+	if t.strict && t.part == logline.Duration && e.infersDuration(&t.Name) {
+		return maybe
+	}
+
 	accepted := false
 	present := e.values(&t.Name, t.part, t.inText, func(v fieldValue) bool {
 		accepted = t.accepts(e.s.cpu, v)
@@ -92,6 +96,19 @@ func (e *entryReader) matches(t *term) truth {
 		return e.hasLevel(t)
 	}
 	return ofLevel
+}
+
+// infersDuration reports whether the entry's duration is neither its field of that name nor a part of its request.
+func (e *entryReader) infersDuration(name *searchexpr.Name) bool {
+	value, _ := e.firstValue(name, logline.Duration)
+	value = strings.Clone(value)
+	isOwn := value == metadataValue(e.s.meta, name.Label)
+	e.reader.Values(e.line, name.Key, func(f *logline.Field) bool {
+		isOwn = isOwn || value == string(f.Value)
+		return false
+	})
+	ofRequest, _ := e.requestPart(logline.Duration)
+	return !isOwn && value != ofRequest+"s"
 }
 
 // values calls yield with the values of the first place that has a name, and says whether there is such a place.

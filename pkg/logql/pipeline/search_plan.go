@@ -55,7 +55,16 @@ type clause struct {
 
 // newClause compiles a search into the conjunction of its conjuncts.
 func newClause(search *syntax.Search) (*clause, error) {
-	return compileNode(&searchexpr.Node{Children: search.Conjuncts()})
+	c, err := compileNode(&searchexpr.Node{Children: search.Conjuncts()})
+	if err != nil {
+		return nil, err
+	}
+	for _, leaf := range c.leaves(nil) {
+		if leaf.term != nil {
+			leaf.term.strict = search.Strict
+		}
+	}
+	return c, nil
 }
 
 func compileNode(n *searchexpr.Node) (c *clause, err error) {
@@ -137,6 +146,8 @@ type term struct {
 	inText bool
 	// clue is nil if nothing is known about the entries that match.
 	clue *clue
+	// strict is syntax.Search.Strict.
+	strict bool
 }
 
 type valueTest struct {

@@ -37,7 +37,12 @@ func IsAllStreams(m *labels.Matcher) bool {
 }
 
 // Search keeps the entries that match a search. It reads the line, and the labels and metadata as they are stored.
-type Search struct{ *searchexpr.Search }
+type Search struct {
+	*searchexpr.Search
+	// Strict makes a term neither true nor false for a duration that is only inferred. It is for rules that destroy
+	// the entries that match, and has no syntax.
+	Strict bool
+}
 
 // Extract sets a label to the first value that a search finds under a name. If the entry has none, the label stays as
 // it is.
@@ -118,7 +123,7 @@ func (p *parser) parseSearch() (Stage, error) {
 			return nil, err
 		}
 	}
-	return &Search{search}, nil
+	return &Search{Search: search}, nil
 }
 
 // regexpsOf returns the regular expressions that a search is compiled to.

@@ -77,7 +77,7 @@ func (o *options) test(ctx context.Context, out *cli.IO, rulesFile, logFile stri
 	if err != nil {
 		return cli.Usagef("%w", err)
 	}
-	for _, warning := range rules.Warnings {
+	for _, warning := range append(rules.Warnings, rules.Cautions...) {
 		out.Notef("warning: %s", warning)
 	}
 	lim, err := o.limits(out)

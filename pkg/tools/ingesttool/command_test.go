@@ -50,6 +50,12 @@ The store would keep 2 of 4 lines, and 28 of 59 bytes.
 	require.Contains(t, notes, "every rule's tenants are taken to match")
 }
 
+func TestWarningOnDuration(t *testing.T) {
+	rules := `rules: [{name: fast, action: drop, match: '{app="a"} | __search__=~"? duration<1s"'}]`
+	_, notes := run(t, cli.ExitOK, writeFile(t, rules), writeFile(t, logText))
+	require.Equal(t, 1, strings.Count(notes, `in drop rule "fast", duration matches`), notes)
+}
+
 func TestStreamAndTenant(t *testing.T) {
 	rules := writeFile(t, rulesText)
 	f := func(want string, args ...string) {

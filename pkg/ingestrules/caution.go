@@ -1,0 +1,29 @@
+package ingestrules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// widerNames says what a drop rule matches under the names that stand for more than one field.
+var widerNames = map[string]string{
+	"duration": "duration matches the field of that name, where a bare number counts as milliseconds, and the " +
+		"duration of an HTTP request if it has a unit; a line is kept if its duration is only inferred from " +
+		"another field's name or from a phrase",
+	"route": "route matches the field of that name, and in other lines the route or path of any HTTP request",
+}
+
+// caution returns the warning for a drop rule that searches one of widerNames, and "" for any other rule.
+func (r *rule) caution() string {
+	var meanings []string
+	for _, t := range r.terms {
+		if meaning, ok := widerNames[t.Key]; ok && !slices.Contains(meanings, meaning) {
+			meanings = append(meanings, meaning)
+		}
+	}
+	if r.Action != Drop || meanings == nil {
+		return ""
+	}
+	return fmt.Sprintf("in drop rule %q, %s", r.Name, strings.Join(meanings, "; "))
+}
