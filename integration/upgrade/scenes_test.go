@@ -35,6 +35,8 @@ var scenes = []scene{
 	{"export", &release545bb4e0, playExport},
 	{"backup", &release9722fda6, playBackup},
 	{"migrate", &release9722fda6, playMigrate},
+	{"tables", &releaseE86cb79f, playTables},
+	{"lost-days", &releaseE86cb79f, playLostDays},
 }
 
 const (
