@@ -68,7 +68,7 @@ func (a *API) mcpRoutes() {
 			return err
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		return serve(w, r)
+		return serve(w, withCacheControl(r))
 	}))
 }
 

@@ -260,7 +260,7 @@ func (a *API) withForm(h handlerFunc) handlerFunc {
 		if tags := tagsOf(r); tags != "" {
 			r = r.WithContext(querier.WithTags(querier.WithSource(r.Context(), sourceOf(tags)), tags))
 		}
-		return a.serveWithMatchers(w, r, h)
+		return a.serveWithMatchers(w, withCacheControl(r), h)
 	}
 }
 

@@ -2,6 +2,7 @@ package querier
 
 import (
 	"logstore/internal/decbuf"
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/logql/templatefunc"
@@ -46,24 +47,11 @@ func (q *Querier) partKey(ids []string, p engine.Request) string {
 	if p != nil {
 		query = p.Common()
 	}
-	key := meaningOf(query.Expr) + q.cacheKey(ids) + levelsKey(ids, &query.Levels)
+	key := logql.Meaning + q.cacheKey(ids) + levelsKey(ids, &query.Levels)
 	if metric, ok := p.(engine.MetricRequest); ok && metric.Samples {
 		return "samples " + key // A member that ignores the request for samples would answer with quantiles.
 	}
 	return key
-}
-
-// meaningOf is meaning for one expression, which may be nil. Release 0.11.0 parses unwrap __timestamp__, but takes it
-// for a missing label. So it must neither run a part of such a query nor share its results. Other queries keep their
-// keys, and so their cached results and the help of that release. Functions need no mark: it cannot parse them.
-func meaningOf(expr syntax.Expr) string {
-	if syntax.HasStage(expr, syntax.NeedsTables) {
-		return meaning + " with tables"
-	}
-	if syntax.UnwrapsTimestamp(expr) {
-		return meaning + " with timestamps"
-	}
-	return meaning
 }
 
 // readsClock reports whether the answer to an expression may be another one later, from the same data. Of a log query

@@ -14,6 +14,7 @@ import (
 	"logstore/pkg/cache"
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
@@ -92,14 +93,18 @@ type resultsCache struct {
 	oldest, newest int64
 }
 
-// meaning changes whenever a release answers queries differently from the one before: a cache may outlive the process,
-// and its results would be wrong. So would the parts that members of that release run (partKey).
-const meaning = "8"
+type noCacheKey struct{}
+
+// WithoutResultsCache returns a context whose requests neither read nor fill the caches of results.
+func WithoutResultsCache(ctx context.Context) context.Context {
+	return context.WithValue(ctx, noCacheKey{}, true)
+}
 
 // openResultsCache prepares the use of the cache for a query over data in span. It returns nil if results cannot be
 // kept: there is no cache, a member did not return its write counters, or the query reads the clock.
 func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness time.Duration, parts ...string) *resultsCache {
-	if !cache.Enabled(c) || r.q.deps.Changes == nil || r.noCache || span.End <= span.Start || readsClock(r.query.Expr) {
+	bypassed := r.noCache || r.ctx.Value(noCacheKey{}) != nil
+	if !cache.Enabled(c) || r.q.deps.Changes == nil || bypassed || span.End <= span.Start || readsClock(r.query.Expr) {
 		return nil
 	}
 	if r.query.Expr != nil && r.read.Start > r.q.now().Add(-freshness).UnixNano() {
@@ -115,7 +120,7 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	}
 	h := sha256.New()
 	add := func(s string) { _, _ = h.Write(decbuf.AppendString(nil, s)) } // a hash takes everything
-	add(meaningOf(r.query.Expr))
+	add(logql.Meaning)
 	add(string(rune(extentsVersion))) // Members of two releases do not overwrite each other's values.
 	add(string(r.q.hidden(r.ids)))
 	add(labelpolicy.From(r.ctx).Text())

@@ -97,6 +97,9 @@ func TestWhatKeptAnswersDependOn(t *testing.T) {
 		"tenant": func(_ *front, _ *int, _ *limits.Limits, ctx context.Context) context.Context {
 			return tenant.Inject(ctx, "u")
 		},
+		"a bypass": func(_ *front, _ *int, _ *limits.Limits, ctx context.Context) context.Context {
+			return querier.WithoutResultsCache(ctx)
+		},
 		"delete requests": func(_ *front, generation *int, _ *limits.Limits, ctx context.Context) context.Context {
 			*generation++
 			return ctx

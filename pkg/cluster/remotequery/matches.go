@@ -54,19 +54,20 @@ stages:
 		Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchEqual, "any", "stream")},
 		Stages:   sel.Stages[:filters],
 	}
-	if slices.ContainsFunc(query.Stages, syntax.NeedsTables) {
-		return withTables + query.String()
-	}
-	return query.String()
+	return filterPrefix + query.String()
 }
 
-// withTables makes a query unreadable to the releases that would drop other lines by it. They send whole chunks then.
-const withTables = "with tables "
+// filterPrefix makes a query unreadable to the releases that might drop other lines by it. They send whole chunks then.
+const filterPrefix = "meaning " + logql.Meaning + " "
 
-// filterStages is the inverse of filterQuery. It returns no stages for a query that it cannot read: the caller may be
-// of a later release, and then filters the chunks itself.
+// filterStages is the inverse of filterQuery. It returns no stages for a query that has another meaning, or that it
+// cannot read. The caller is of another release then, and filters the chunks itself.
 func filterStages(text string) []syntax.Stage {
-	expr, err := syntax.Parse(strings.TrimPrefix(text, withTables))
+	text, sameMeaning := strings.CutPrefix(text, filterPrefix)
+	if !sameMeaning {
+		return nil
+	}
+	expr, err := syntax.Parse(text)
 	if query, ok := expr.(*syntax.LogQuery); ok && err == nil {
 		return query.Stages
 	}

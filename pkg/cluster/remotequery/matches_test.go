@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
@@ -21,14 +22,26 @@ func TestFilterQuery(t *testing.T) {
 		`| json | a="b"`:                        `{any="stream"} | json | a="b"`,
 		`|= "a" | line_format "{{now}}" |= "b"`: `{any="stream"} |= "a"`,
 		`|= "a" | __tenant_id__="t"`:            `{any="stream"} |= "a"`,
-		`| __search__=~"? route:/"`:             `with tables {any="stream"} | __search__=~"? route:/"`,
+		`| __search__=~"? route:/"`:             `{any="stream"} | __search__=~"? route:/"`,
 	} {
-		sel := logql.Selection{Stages: filterStages(`{a="b"} ` + stages)}
+		if want != "" {
+			want = filterPrefix + want
+		}
+		sel := logql.Selection{Stages: filterStages(filterPrefix + `{a="b"} ` + stages)}
 		require.Equal(t, want, filterQuery(logql.Selection{Stages: filterStages(want)}))
 		require.Equal(t, want, filterQuery(sel), stages)
 		sel.WholeBlocks = true
 		require.Empty(t, filterQuery(sel), stages)
 	}
+}
+
+func TestFiltersOfAnotherMeaningAreNotApplied(t *testing.T) {
+	const query = `{any="stream"} | __search__=~"? duration>1s"`
+	for _, prefix := range []string{"", "with tables ", "meaning " + logql.Meaning + "0 "} {
+		require.Empty(t, filterStages(prefix+query), prefix)
+	}
+	_, err := syntax.Parse(filterPrefix + query)
+	require.Error(t, err, "releases up to 0.12.0 apply any filter that they can parse")
 }
 
 // TestMatches gets the matches of a chunk, and the whole chunk from a member of an earlier release.
@@ -41,7 +54,7 @@ func TestMatches(t *testing.T) {
 	held.content.Sequence = 7
 	sel := logql.Selection{
 		Interval: model.Interval{Start: 1, End: 3},
-		Stages:   filterStages(`{a="b"} |= "error"`),
+		Stages:   filterStages(filterPrefix + `{a="b"} |= "error"`),
 	}
 	for older, want := range map[bool]int{false: 1, true: 4} {
 		m := startMember(t)

@@ -224,17 +224,6 @@ func hasFound(stage Stage) bool {
 	return ok && s.FoundBytes > 0
 }
 
-// NeedsTables reports whether a stage has something that came with the tables of searches. Release 0.11.0 fails on a
-// conversion and on the values of a subsearch, and finds no route in a request.
-func NeedsTables(stage Stage) bool {
-	route := logline.Route.String()
-	if x, ok := stage.(*Extract); ok {
-		return x.Convert != "" || searchexpr.NameOf(x.Name).Key == route
-	}
-	return hasFound(stage) ||
-		slices.ContainsFunc(SearchedTerms([]Stage{stage}), func(t *searchexpr.Term) bool { return t.Key == route })
-}
-
 // Selection returns the matchers of the query, and those that its searches imply.
 func (q *LogQuery) Selection() []*labels.Matcher {
 	matchers := slices.Clip(q.Matchers)
