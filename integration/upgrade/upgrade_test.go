@@ -1,10 +1,14 @@
 package upgrade
 
 import (
+	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"os"
+	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -34,7 +38,7 @@ func repeated(log string) []string {
 // TestRollingUpgrade replaces the binaries of three members one by one under load, runs the mixed cluster for a while,
 // completes the upgrade, and then goes back to the old version. $LOGSTORE_OLD is the old binary
 // (scripts/rolling-upgrade.sh builds one). No result may be incomplete without a warning, no push may be rejected,
-// deleted lines must stay deleted, and no error may be logged repeatedly.
+// deleted lines must stay deleted, and no error may be logged repeatedly. A dashboard is refreshed at each step.
 func TestRollingUpgrade(t *testing.T) {
 	old := os.Getenv("LOGSTORE_OLD")
 	if old == "" {
@@ -42,7 +46,15 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	c := &harness.Cluster{T: t, Size: 3, File: harness.ClusterFile, Net: harness.LoopbackNet(), Bin: old, Args: append(harness.QuickCompaction,
 		"-compactor.retention-enabled=true", "-compactor.delete-request-cancel-period=1s")}
+	// Early releases lack the searches of the dashboard.
+	refresh, hasDashboard := func(string) {}, isAtLeast(t, old, &release9722fda6)
+	if hasDashboard {
+		c.Args = append(c.Args, "-querier.tsdb-max-bytes-per-shard=50KB") // Peers run parts, as for a large query.
+	}
 	c.InBucket()
+	if hasDashboard {
+		refresh = newDashboard(t, c).refresh
+	}
 	j := harness.StartJudge(c, 2) // few enough for all lines to fit into one result
 	replace := func(i int, bin string) {
 		t.Helper()
@@ -53,8 +65,10 @@ func TestRollingUpgrade(t *testing.T) {
 		p.Bin = bin
 		j.Revive(i)
 		time.Sleep(harness.Pick(5*time.Second, 30*time.Second))
+		refresh(fmt.Sprintf("loki-%d runs %s", i+1, cmp.Or(bin, "this version")))
 	}
 	time.Sleep(5 * time.Second)
+	refresh("before")
 	secret := func(p *harness.Process) string {
 		_, body, err := p.Get("/loki/api/v1/query_range?query=" + url.QueryEscape(`{job=~"secret.*"}`))
 		require.NoError(t, err)
@@ -94,6 +108,15 @@ func TestRollingUpgrade(t *testing.T) {
 	for _, p := range c.Members {
 		require.Empty(t, repeated(p.Log()))
 	}
+}
+
+// isAtLeast reports whether a binary is none of the releases before the given one.
+func isAtLeast(t *testing.T, bin string, first *release) bool {
+	version, err := exec.CommandContext(t.Context(), bin, "-version").Output()
+	require.NoError(t, err)
+	return !slices.ContainsFunc(releases[:slices.Index(releases, first)], func(r *release) bool {
+		return strings.Contains(string(version), r.commit)
+	})
 }
 
 // requireWholeSearches requires that a new member finds the line of a search, and that an old one finds it or fails.
