@@ -38,6 +38,9 @@
 // The other readings are the remaining members of an entry's "meaning" in the HTTP API, under their own names. A new
 // member therefore appears in the record by itself.
 //
+// The file meaning.sum ties the store's readings to logql.Meaning. If one of them changes, the test fails even with
+// -update, until that number is raised. New entries need no raise.
+//
 // The readings come from the binary's HTTP API, and from the commands push and search. These commands run in the test's
 // process, because starting the binary hundreds of times would take most of the time.
 package readings

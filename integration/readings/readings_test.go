@@ -31,6 +31,7 @@ func TestReadings(t *testing.T) {
 	}
 	st.readAlerts(t)
 
+	t.Run("meaning", func(t *testing.T) { checkMeaning(t, files) })
 	for _, f := range files {
 		t.Run(f.name(), func(t *testing.T) {
 			if *update {
