@@ -51,7 +51,7 @@ type Snapshot struct {
 	Lost     []LostDay `json:"lost,omitempty"`
 }
 
-// LostDay is a tenant's day of which the store has lost most lines.
+// LostDay is a tenant's day of which the store has lost lines.
 type LostDay struct {
 	Tenant string `json:"tenant"`
 	// Day is a date in UTC, such as 2026-01-10.

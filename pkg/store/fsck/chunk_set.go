@@ -81,8 +81,6 @@ type Lines struct {
 	Fetched
 	// Hashes has a key for each line. Its value is the first filter that matches the line, or nil.
 	Hashes map[uint64]*deletes.Filter
-	// Total is the number of keys before Subtract has removed any.
-	Total int
 }
 
 // Matching returns the number of lines that a filter matches.
@@ -125,7 +123,6 @@ func (s ChunkSet) Read(ctx context.Context, name schema.ChunkName, filters []*de
 		identity = chunk.AppendIdentity(identity, it.Line(), it.Metadata())
 		lines.Hashes[xxhash.Sum64(identity)] = filter
 	}
-	lines.Total = len(lines.Hashes)
 	if it.Err() != nil {
 		lines.Fault, lines.Err = Corrupt, it.Err()
 	}

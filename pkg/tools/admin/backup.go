@@ -35,7 +35,7 @@ Snapshots share their chunks, so a run copies only the new ones. A snapshot coun
 snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last
 snapshot with them is removed. Only one backup runs to a destination at a time.
 
-If the store has lost most lines of a tenant's day, and no retention or delete request explains it, the last snapshot
+If the store has lost any lines of a tenant's day, and no retention or delete request explains it, the last snapshot
 with that day stays in addition. Each run names the day, until it is restored or -accept-loss gives it up.
 
 The exit code is 3 if the snapshot is complete, but a day is lost, a chunk of the store cannot be read, a member could

@@ -106,7 +106,12 @@ var changesOfADay = map[string]struct {
 		n.dropIndex(5)
 		n.flush(5, "dev", 0, "ann 0", "ann 1")
 		n.flush(5, "dev", 2, "ann 2", "bob 3")
-	}, false},
+	}, true},
+	"one chunk of a stream is gone": {func(n *nightly) {
+		n.dropIndex(5)
+		n.flush(5, "dev", 0, "ann 0", "ann 1")
+		n.flush(5, "api", 0, "api")
+	}, true},
 	"it is merged": {func(n *nightly) {
 		n.dropIndex(5)
 		n.flush(5, "dev", 0, "ann 0", "ann 1", "ann 2", "bob 3")
@@ -188,6 +193,29 @@ func TestRotationHoldsOnlyLostDays(t *testing.T) {
 			require.Len(t, n.keys("backup", snapshotsPrefix), 1)
 		})
 	}
+}
+
+func TestMergedReplicasAreNotLost(t *testing.T) {
+	n := newNightly(t)
+	n.flush(5, "dev", 0, "a", "b", "c")
+	n.flush(5, "dev", 1, "b", "c")
+	n.backup(cli.ExitOK, n.file)
+	n.dropIndex(5)
+	n.flush(5, "dev", 0, "a", "b", "c")
+	n.backup(cli.ExitOK, n.file)
+}
+
+func TestExpiredPieceOfARewrittenChunkIsNotLost(t *testing.T) {
+	n := newNightly(t)
+	n.flush(5, "dev", -1, "before midnight", "after midnight")
+	n.backup(cli.ExitOK, n.file)
+	n.dropIndex(6)
+	n.dropIndex(5)
+	n.flush(5, "dev", 0, "after midnight")
+	output := n.run(cli.ExitFindings, "backup", "-config.file="+n.file, "-to.config.file="+n.config("backup"))
+	require.Contains(t, output, "retention that was raised")
+	n.sizeHorizon(6)
+	n.backup(cli.ExitOK, n.file)
 }
 
 func TestLostDayIsHeldUntilItIsBack(t *testing.T) {

@@ -83,7 +83,8 @@ func (r *backupResult) describeRotation(out *text) {
 }
 
 func (r *backupResult) adviceOnLoss() string {
-	return fmt.Sprintf("the store has lost most lines of %s, and no retention or delete request explains it. The last "+
+	return fmt.Sprintf("the store has lost lines of %s, and no retention or delete request explains it. One possible "+
+		"cause is a retention that was raised after they had expired. The last "+
 		"snapshot with these lines stays until you restore them, or give them up with -accept-loss",
 		plural(int64(len(r.Lost)), "day"))
 }

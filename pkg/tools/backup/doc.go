@@ -7,7 +7,7 @@
 //   - Set: a directory or bucket with the snapshots of one store, and the chunks that these share.
 //   - inventory: the chunks of a Set by day, with what a run knows about each. It is the only thing that a backup keeps
 //     in memory for all chunks. Snapshots are read and written as streams.
-//   - lost day: a tenant's day of which the store has lost most lines. The last snapshot that has them is held: it is
+//   - lost day: a tenant's day of which the store has lost lines. The last snapshot that has them is held: it is
 //     not removed, however old it is.
 //
 // run.go and restore.go give the order of the steps that makes both jobs safe to interrupt. lease.go says how runs keep

@@ -51,17 +51,20 @@ func (x *excuses) read(ctx context.Context) error {
 }
 
 // unexcused returns those chunks of one tenant that have not expired, and that no filter deletes whole. If the labels
-// matter for that, it reads one chunk of each stream.
-func (x *excuses) unexcused(ctx context.Context, gone fsck.ChunkSet, filters []*deletes.Filter) (fsck.ChunkSet, error) {
+// matter for that, it reads one chunk of each stream. expiring returns the part of a chunk whose expiry counts.
+func (x *excuses) unexcused(
+	ctx context.Context, gone fsck.ChunkSet, filters []*deletes.Filter,
+	expiring func(schema.ChunkName) schema.ChunkName,
+) (fsck.ChunkSet, error) {
 	filters = slices.DeleteFunc(slices.Clone(filters), func(f *deletes.Filter) bool { return !f.WholeStreams() })
 	var policies []*retention.Tenant
 	for _, decision := range x.decisions {
 		policies = append(policies, decision.Tenant(gone.Chunks[0].Tenant))
 	}
 	gone = gone.Where(func(name schema.ChunkName) bool {
-		hasExpiredBySize := name.Through < x.sizeHorizon && x.From.StoreOf(name).Filesystem
+		hasExpiredBySize := expiring(name).Through < x.sizeHorizon && x.From.StoreOf(name).Filesystem
 		return !hasExpiredBySize && !slices.ContainsFunc(policies, func(t *retention.Tenant) bool {
-			return !t.ByStream() && t.Stream(labels.EmptyLabels()).Expires(name)
+			return !t.ByStream() && t.Stream(labels.EmptyLabels()).Expires(expiring(name))
 		})
 	})
 	if len(filters) == 0 && !slices.ContainsFunc(policies, (*retention.Tenant).ByStream) {
@@ -87,7 +90,7 @@ func (x *excuses) unexcused(ctx context.Context, gone fsck.ChunkSet, filters []*
 	})
 	return gone.Where(func(name schema.ChunkName) bool {
 		stream, isReadable := labelsOf[fsck.StreamOf(name.ChunkRef)]
-		expires := func(t *retention.Tenant) bool { return t.Stream(stream).Expires(name) }
+		expires := func(t *retention.Tenant) bool { return t.Stream(stream).Expires(expiring(name)) }
 		covers := func(f *deletes.Filter) bool { return f.Covers(name.Bounds()) && f.MatchStream(stream) }
 		return !isReadable || (!slices.ContainsFunc(policies, expires) && !slices.ContainsFunc(filters, covers))
 	}), err

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math"
 	"slices"
-	"sync/atomic"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
@@ -23,8 +21,8 @@ import (
 //  2. The retention, a size bound or a delete request removes the whole chunk (excuses.go).
 //  3. The current chunks have its lines, or delete requests match them.
 //
-// A tenant's day is lost if more of its earlier lines are left after that than the store still has of them. A chunk
-// counts for the day on which it begins. All chunks are read from the backup.
+// A tenant's day is lost if any line is left after that. A chunk counts for the day on which it begins. All
+// chunks are read from the backup.
 //
 // A snapshot names the lost days, so the next run compares the store only with that snapshot, and with the held ones.
 
@@ -145,7 +143,7 @@ func (c *comparison) currentAround(day int64) map[string][]*entry {
 // isLost judges the chunks that the earlier snapshot has of a tenant's day. withPending counts the pending delete
 // requests as processed.
 func (c *comparison) isLost(ctx context.Context, before, now []*entry, withPending bool) (bool, error) {
-	gone, kept := fsck.ChunkSet{Bucket: c.To.chunks}, fsck.ChunkSet{Bucket: c.To.chunks}
+	gone := fsck.ChunkSet{Bucket: c.To.chunks}
 	present, added := fsck.ChunkSet{Bucket: c.To.chunks}, map[fsck.StreamID][]*entry{}
 	for _, e := range now {
 		present.Chunks = append(present.Chunks, e.Name())
@@ -154,9 +152,7 @@ func (c *comparison) isLost(ctx context.Context, before, now []*entry, withPendi
 		}
 	}
 	for _, e := range before {
-		if e.has(current) || replaces(added[fsck.StreamOf(e.ChunkRef)], e) {
-			kept.Chunks = append(kept.Chunks, e.Name())
-		} else {
+		if !e.has(current) && !replaces(added[fsck.StreamOf(e.ChunkRef)], e) {
 			gone.Chunks = append(gone.Chunks, e.Name())
 		}
 	}
@@ -168,11 +164,21 @@ func (c *comparison) isLost(ctx context.Context, before, now []*entry, withPendi
 		return false, err
 	}
 	filters := c.filtersOf(before[0].Tenant, withPending)
-	gone, err := c.excuses.unexcused(ctx, gone, filters)
+	// A rewrite can cut a chunk into pieces that expire one by one. So its beginning may expire before its end.
+	firstPiece := func(name schema.ChunkName) schema.ChunkName {
+		for _, e := range added[fsck.StreamOf(name.ChunkRef)] {
+			if e.From <= name.Through && name.Through <= e.Through {
+				name.Through = name.From
+				break
+			}
+		}
+		return name
+	}
+	gone, err := c.excuses.unexcused(ctx, gone, filters, firstPiece)
 	if err != nil {
 		return false, err
 	}
-	return c.outweighs(ctx, gone, kept, present, filters)
+	return c.lacksLines(ctx, gone, present, filters)
 }
 
 // filtersOf returns the parts of delete requests that may have removed lines since the earlier snapshot.
@@ -200,39 +206,23 @@ func replaces(added []*entry, old *entry) bool {
 	return hasFirst && hasLast && size*maxShrinking >= old.Size
 }
 
-// errDecided ends the reading of chunks early.
-var errDecided = errors.New("decided")
+// errLacking ends the reading of chunks at the first lost line.
+var errLacking = errors.New("a line is lacking")
 
-// outweighs reports whether the chunks that are gone have lost more lines than these and the kept chunks still have.
-func (c *comparison) outweighs(
-	ctx context.Context, gone, kept, present fsck.ChunkSet, filters []*deletes.Filter,
+// lacksLines reports whether the chunks that are gone have a line that no present chunk has, and no filter deletes.
+func (c *comparison) lacksLines(
+	ctx context.Context, gone, present fsck.ChunkSet, filters []*deletes.Filter,
 ) (bool, error) {
-	if len(gone.Chunks) == 0 {
-		return false, nil
-	}
-	var excess atomic.Int64
 	overlapping := gone.Overlapping(func(string) []*deletes.Filter { return filters })
 	err := gone.Subtract(ctx, present, overlapping, c.Parallel, func(_ schema.ChunkName, lacking fsck.Lines) error {
-		lost, found := len(lacking.Hashes)-lacking.Matching(), lacking.Total-len(lacking.Hashes)
-		if lacking.Fault == fsck.Withheld {
-			lost = math.MaxInt32 // The chunk may be intact, and have any number of lines.
-		}
-		if excess.Add(int64(lost-found)) > 0 && len(present.Chunks) == 0 {
-			return errDecided
+		// A withheld chunk may be intact, and have any lines.
+		if lacking.Fault == fsck.Withheld || len(lacking.Hashes) > lacking.Matching() {
+			return errLacking
 		}
 		return nil
 	})
-	if err == nil && excess.Load() > 0 {
-		err = fsck.InParallel(ctx, c.Parallel, kept.Chunks, func(ctx context.Context, name schema.ChunkName) error {
-			fetched, err := c.To.chunks.Fetch(ctx, name)
-			if fetched.Chunk != nil && excess.Add(-int64(fetched.Chunk.Entries())) <= 0 {
-				return errDecided
-			}
-			return err
-		})
+	if errors.Is(err, errLacking) {
+		return true, nil
 	}
-	if err != nil && !errors.Is(err, errDecided) {
-		return false, err
-	}
-	return excess.Load() > 0, nil
+	return false, err
 }
