@@ -21,19 +21,20 @@ item, the new store keeps its version. The state of a restored snapshot goes onl
 requests, rules or saved queries, and none of the snapshot's chunks. The output names what is left out, and -take-state
 copies it.
 
-A first run copies all lines, even if a delete request of the new store matches them. Later runs, and runs from the
-store's own snapshot, leave out the lines that the new store has deleted since. They also remove the lines that an
-earlier run has copied and that the old store has deleted since, but never lines that only the new store had. The output
-counts all these lines. If the command cannot tell, it stops before it writes, and names the flags that decide. A
-request that is still pending is carried out by the new store, on all of its matching lines.
+A first run copies all lines, even if a delete request of the new store matches them. If a later run finds lines that
+only the new store has deleted, it stops before it writes: choose -copy-deleted or -skip-deleted. Lines are left out
+without a flag only if both stores have the request, or if the source is the store's own snapshot. Later runs also
+remove the lines that an earlier run has copied and that the old store has deleted since, but never lines that only the
+new store had. The output counts all these lines. If the command cannot tell, it stops and names the flags that decide.
+A request that is still pending is carried out by the new store, on all of its matching lines.
 
 Without -write it is a dry run, which prints the plan for each day. -verify then compares chunks and entries of each day
 and tenant by reading everything back through both indexes; with -verify and without -write it compares what is there.
 A day whose lines are equal passes, even if a compactor has merged its chunks on one side.
 
-The exit code is 3 if a chunk cannot be read, or if -verify finds a difference. It is also 3 if a pending request that
-the new store had before the first run would delete copied lines, or if a snapshot's lines are copied without the
-pending request that hides them, and nothing shows that the request was cancelled.
+The exit code is 3 if a chunk cannot be read, or if -verify finds a difference or no chunk in the old store. It is also
+3 if a pending request that only the new store has would delete copied lines, or if a snapshot's lines are copied
+without the pending request that hides them, and nothing shows that the request was cancelled.
 
   logstore migrate -config.file=old.yaml -to.config.file=new.yaml -from 2026-01-01 -to 2026-01-31 -write -verify
 
@@ -118,5 +119,15 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 			"more, or migrate again afterwards", plural(int64(result.PendingRequests), "delete request"))
 	}
 	noteRuleFiles(ctx, o, from, to)
-	return migrated(result, c.cfg).write(o, c.json)
+	err = migrated(result, c.cfg).write(o, c.json)
+	if result.EmptyIndex == "" {
+		return err
+	}
+	// A run without -verify may be meant to move only the state.
+	o.Notef("found no chunk in the index in %s: check the storage and schema_config of -config.file, and -from and -to",
+		result.EmptyIndex)
+	if c.cfg.Verify {
+		return cli.Findings(err, 1, "the old store has no chunk to verify")
+	}
+	return err
 }

@@ -47,7 +47,8 @@ var firstMigrations = map[string]func(t *testing.T, from, to smallStore){
 		to.request()
 		require.Contains(t, from.migrateTo(to, cli.ExitFindings, "-write"), "logstore delete cancel")
 		to.compact()
-		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-write"), "2 lines left out")
+		from.migrateTo(to, cli.ExitFailure, "-write")
+		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-write", "-skip-deleted"), "2 lines left out")
 		from.migrateTo(to, cli.ExitOK, "-write", "-copy-deleted")
 		to.requireLines("1 ann", "2 bob", "8 ann")
 	},
@@ -56,18 +57,47 @@ var firstMigrations = map[string]func(t *testing.T, from, to smallStore){
 		from.migrateTo(to, cli.ExitOK, "-write")
 		to.request()
 		to.compact()
+		from.moved().migrateTo(to, cli.ExitFailure, "-write")
+		from.migrateTo(to, cli.ExitOK, "-write", "-skip-deleted")
 		output := from.moved().migrateTo(to, cli.ExitOK)
 		require.Contains(t, output, "2026-01-10 of acme: clean 1 chunk")
 		require.Contains(t, output, "2026-01-11 of acme: drop 1 chunk")
 		require.Contains(t, from.moved().migrateTo(to, cli.ExitOK, "-write", "-verify"), "apart from 2 deleted lines")
 		to.requireLines("2 bob")
 	},
+	"a trial is cleared": func(t *testing.T, from, to smallStore) {
+		from.migrateTo(to, cli.ExitOK, "-write", "-from=2026-01-11")
+		to.request()
+		to.compact()
+		before := tree(t, to.c.Bucket)
+		require.Regexp(t, "-copy-deleted.*-skip-deleted", from.migrateTo(to, cli.ExitFailure, "-write", "-verify"))
+		require.Equal(t, before, tree(t, to.c.Bucket))
+		from.migrateTo(to, cli.ExitOK, "-write", "-verify", "-copy-deleted")
+		to.requireLines("1 ann", "2 bob", "8 ann")
+	},
+	"the request that clears a trial is pending": func(t *testing.T, from, to smallStore) {
+		from.migrateTo(to, cli.ExitOK, "-write", "-from=2026-01-11")
+		to.request()
+		for range 2 {
+			require.Contains(t, from.migrateTo(to, cli.ExitFindings, "-write", "-verify"), "hides 2 lines")
+		}
+		from.migrateTo(to, cli.ExitOK, "-write", "-verify", "-skip-deleted")
+	},
+	"the source has no chunks": func(t *testing.T, from, to smallStore) {
+		from.migrateTo(to, cli.ExitFindings, "-verify", "-from=2026-02-01")
+		require.NoError(t, os.RemoveAll(filepath.Join(from.c.Bucket, "index")))
+		output := from.migrateTo(to, cli.ExitFindings, "-write", "-verify")
+		require.Contains(t, output, from.c.Bucket+" with the prefix index/index_")
+		require.NotContains(t, output, "verified")
+		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-write"), "found no chunk")
+	},
 	"an earlier release has run": func(t *testing.T, from, to smallStore) {
 		from.migrateTo(to, cli.ExitOK, "-write")
 		require.NoError(t, os.Remove(filepath.Join(to.c.Bucket, "__logstore__/migrations.json")))
 		to.request()
 		to.compact()
-		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-write"), "2 lines left out")
+		from.migrateTo(to, cli.ExitFailure, "-write")
+		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-write", "-skip-deleted"), "2 lines left out")
 		to.requireLines("2 bob")
 	},
 	"another store takes the place of the source": func(t *testing.T, from, to smallStore) {
@@ -101,7 +131,8 @@ var firstMigrations = map[string]func(t *testing.T, from, to smallStore){
 		require.Contains(t, from.migrateTo(to, cli.ExitOK), "2 damaged chunks of the new store to replace")
 		to.request()
 		to.compact() // It cannot rewrite the chunks, so the index keeps them.
-		from.migrateTo(to, cli.ExitOK, "-write", "-verify")
+		from.migrateTo(to, cli.ExitFailure, "-write")
+		from.migrateTo(to, cli.ExitOK, "-write", "-verify", "-skip-deleted")
 		to.requireLines("2 bob")
 	},
 }

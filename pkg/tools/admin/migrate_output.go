@@ -19,7 +19,7 @@ func migrated(r *migrate.Result, cfg migrate.Config) *rebuilt {
 		Withdrawn:   r.Withdrawn,
 		State:       map[string]int{},
 		Plan:        &r.Plan,
-		Verified:    cfg.Verify,
+		Verified:    cfg.Verify && r.EmptyIndex == "",
 		Differences: r.Differences,
 	}
 	for _, s := range r.Plan.State {

@@ -186,8 +186,12 @@ func (p *chunkPlan) planSourceChunk(ctx context.Context, name schema.ChunkName, 
 		}
 		facts.isThere = fetched.Fault == fsck.NoFault
 	}
+	if facts.isThere {
+		// Only a pending request still threatens the lines that an earlier run has copied.
+		filters = slices.DeleteFunc(filters, func(f *deletes.Filter) bool { return p.verdictOn(f) != warnOperator })
+	}
 	var lines fsck.Lines
-	if !facts.isThere {
+	if len(filters) > 0 {
 		var err error
 		if lines, err = (fsck.ChunkSet{Bucket: p.From.Bucket}).Read(ctx, name, filters); err != nil {
 			return err
@@ -210,7 +214,7 @@ func (p *chunkPlan) planSourceChunk(ctx context.Context, name schema.ChunkName, 
 		v := p.verdictOn(f)
 		if action == Refuse && v == askOperator {
 			return fmt.Errorf("the new store has carried out delete request %s of tenant %s (%s), which matches lines "+
-				"of chunk %s. The new store may have had these lines, or the request may be meant for others, so %w",
+				"of chunk %s. The old store does not have that request, which may only have cleared a trial, so %w",
 				f.Part.ID, f.Part.Tenant, f.Part.Query, name.Key(), ErrUnknownPast)
 		}
 		p.matches[v] = p.matches[v].with(n, requestKey(f))

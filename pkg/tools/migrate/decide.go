@@ -28,8 +28,8 @@ const (
 	firstRun
 	// recordedRun: the destination's record says which of its requests are older than the first run.
 	recordedRun
-	// sharedLines: each request of the destination may have deleted lines of the source.
-	sharedLines
+	// ownSnapshot: the lines of the source are the destination's own, so each of its requests was meant for them.
+	ownSnapshot
 )
 
 // pastFacts are the facts about the relation of two stores.
@@ -50,15 +50,13 @@ type pastFacts struct {
 func decidePast(f pastFacts) past {
 	switch {
 	case f.isOwnSnapshot:
-		return sharedLines
+		return ownSnapshot
 	case f.isRecorded:
 		return recordedRun
 	case f.isSnapshot:
 		// A store can get a new ID when it moves, and all snapshots tend to be restored into the same spare place.
 		return unknownPast
-	case f.hasTraces:
-		return sharedLines
-	case f.isAlike:
+	case f.hasTraces, f.isAlike:
 		return unknownPast
 	}
 	return firstRun
@@ -68,12 +66,12 @@ func decidePast(f pastFacts) past {
 type verdict string
 
 const (
-	// skipLines leaves them out, once the part is processed. It is the verdict on all parts that are not recorded.
+	// skipLines leaves them out, once the part is processed.
 	skipLines verdict = ""
 	copyLines verdict = "copy"
 	// askOperator refuses the run.
 	askOperator verdict = "ask"
-	// warnOperator copies them, although the part is pending and was not meant for them.
+	// warnOperator copies them, although the part is pending and may not be meant for them.
 	warnOperator verdict = "warn"
 	// exposeLines copies them without the pending part of a snapshot that hides them. It is never recorded.
 	exposeLines verdict = "expose"
@@ -82,8 +80,9 @@ const (
 // partFacts are the facts about a part that the source has not processed.
 type partFacts struct {
 	past past
-	// recorded is the verdict in the destination's record.
+	// recorded is the verdict in the destination's record. wasSkipped is set if an earlier run had SkipDeleted for it.
 	recorded    verdict
+	wasSkipped  bool
 	isProcessed bool
 	// isInSource is set if the source has the same request.
 	isInSource bool
@@ -91,28 +90,21 @@ type partFacts struct {
 }
 
 func decidePart(f partFacts) verdict {
-	if !f.isProcessed {
-		isOlder := f.past == firstRun || f.past == unknownPast || (f.past == recordedRun && f.recorded == warnOperator)
-		if isOlder && !f.isInSource {
-			return warnOperator
-		}
-		return skipLines
-	}
+	isSkipChosen := f.choice == SkipDeleted || (f.wasSkipped && f.choice == NoChoice)
 	switch {
 	case f.isInSource:
 		return skipLines // Both stores want the lines gone, whatever the choice is.
-	case f.choice == CopyDeleted:
+	case f.isProcessed && f.choice == CopyDeleted:
 		return copyLines
-	case f.choice == SkipDeleted, f.past == sharedLines:
+	case f.past == ownSnapshot, isSkipChosen && (f.isProcessed || f.past != firstRun):
 		return skipLines
-	case f.past == firstRun:
+	case !f.isProcessed:
+		return warnOperator
+	case f.past == firstRun, f.recorded == copyLines:
 		return copyLines
-	case f.past == unknownPast:
-		return askOperator
-	case f.recorded == warnOperator:
-		return skipLines // The operator has let the request delete the copied lines.
 	}
-	return f.recorded
+	// An earlier run proves nothing: it may have been a trial, which the request was to clear.
+	return askOperator
 }
 
 // sourceChunk has the facts about a chunk of the source.

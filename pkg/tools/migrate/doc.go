@@ -8,7 +8,8 @@
 // The order of harm is a lost line, then a deleted line that returns, and then a needless refusal. So:
 //
 //   - A line of the source is left out only if the destination has processed a request for it, the source has not, and
-//     the destination may have had that line: after an earlier run, or because the source is its own snapshot.
+//     the request was meant for that line: the source has it, too, or is the destination's own snapshot, or the
+//     operator says so.
 //   - A line leaves the destination only if a request that the source has processed matches it, the source no longer
 //     has it, and its chunk came from the source.
 //   - If either is in doubt for a line that matches, the run fails.

@@ -34,6 +34,9 @@ type source struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	// Verdicts has the parts of the destination's requests whose verdict is not skipLines.
 	Verdicts map[string]verdict `json:"verdicts,omitempty"`
+	// Skipped has the parts for which the operator has chosen skipLines, sorted. It is not a value in Verdicts, because
+	// release 0.12.0 copies the lines of a verdict that it does not know.
+	Skipped []string `json:"skipped,omitempty"`
 }
 
 // is reports whether two entries describe one source. The IDs tell more than the places: a bucket can move, and another
@@ -78,15 +81,19 @@ func (r *run) readHistory(ctx context.Context) error {
 			v := decidePart(partFacts{
 				past:        past,
 				recorded:    h.recorded.Verdicts[f.Part.Name()],
+				wasSkipped:  slices.Contains(h.recorded.Skipped, f.Part.Name()),
 				isProcessed: isProcessed(f),
 				isInSource:  r.inSource(f),
 				choice:      r.Deleted,
 			})
 			if v != skipLines {
 				h.now.Verdicts[f.Part.Name()] = v
+			} else if !r.inSource(f) {
+				h.now.Skipped = append(h.now.Skipped, f.Part.Name())
 			}
 		}
 	}
+	slices.Sort(h.now.Skipped)
 	return nil
 }
 
@@ -121,7 +128,7 @@ func (r *run) readPast(ctx context.Context) (f pastFacts, err error) {
 
 	found, err := fsck.FindRecord[record](ctx, r.To.Bucket, recordKey)
 	if err != nil {
-		return f, fmt.Errorf("%w; without that object, the lines that the new store has deleted are left out", err)
+		return f, fmt.Errorf("%w; without that object, a run asks about the lines that the new store has deleted", err)
 	}
 	if found != nil {
 		h.record = *found
@@ -159,10 +166,11 @@ func (r *run) writeHistory(ctx context.Context) error {
 		if h.now.Snapshot == "" {
 			return nil
 		}
-		h.now.Verdicts = h.recorded.Verdicts
+		h.now.Verdicts, h.now.Skipped = h.recorded.Verdicts, h.recorded.Skipped
 	}
 	isSame := h.now.Place == h.recorded.Place && h.now.Store == h.recorded.Store && h.now.State == h.recorded.State
-	if isSame && h.now.Snapshot == h.recorded.Snapshot && maps.Equal(h.now.Verdicts, h.recorded.Verdicts) {
+	decidesSame := maps.Equal(h.now.Verdicts, h.recorded.Verdicts) && slices.Equal(h.now.Skipped, h.recorded.Skipped)
+	if isSame && decidesSame && h.now.Snapshot == h.recorded.Snapshot {
 		return nil
 	}
 	updated := record{Version: snapshot.Version, Sources: append(slices.DeleteFunc(h.Sources, h.now.is), h.now)}

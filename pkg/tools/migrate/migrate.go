@@ -64,8 +64,8 @@ type Plan struct {
 	LeftOut Matches `json:"left_out"`
 	// Matching are the lines that are copied although a processed request of the destination matches them.
 	Matching Matches `json:"matching"`
-	// Endangered are the lines that a pending request of the destination will delete, although that request is older
-	// than the first run.
+	// Endangered are the lines that a pending request of the destination will delete, although the source does not
+	// have that request.
 	Endangered Matches `json:"endangered"`
 	// Exposed are the lines that are copied without the pending request that hides them in a snapshot.
 	Exposed Matches `json:"exposed"`
@@ -118,6 +118,8 @@ type Result struct {
 	Withdrawn int
 	// PendingRequests counts the source's requests that the destination is to carry out.
 	PendingRequests int
+	// EmptyIndex says where the run has looked for the source's index, if it has found no chunk there.
+	EmptyIndex string
 	// Differences is set by Config.Verify.
 	Differences []fsck.Difference
 }
