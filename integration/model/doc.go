@@ -32,7 +32,8 @@
 // restores some days and migrates them into the running cluster. Chunks are also merged, deleted and expired.
 //
 // In the histories of TestModel/stops the bucket takes no chunks, while one member after the other stops and loses its
-// disk. Its links are slow, or its calls are refused. Then a cluster is scaled down, and a member dies (stops_test.go).
+// disk. Its links are slow, or its calls are refused. Then a cluster is scaled down, and a member dies. Finally a
+// reboot cuts off the stops of all members, in the flush and in the drain of requests (stops_test.go).
 //
 // In the histories of TestModel/busy the pushes never pause. Each flush, delete request, expiry and restart must end
 // within a bound. Then one member after the other loses its replicas, and no operator flushes (busy_test.go).

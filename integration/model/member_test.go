@@ -43,7 +43,7 @@ type member struct {
 	edition  int
 	// wasAlone is set while the member may have unflushed lines from its time as a single store.
 	wasAlone bool
-	// renames counts the changes of the name, and copies the times that the disk was replaced by its snapshot.
+	// renames counts the changes of the name, and copies the reboots and the returns of the disk to its snapshot.
 	renames  int
 	copies   int
 	snapshot *snapshot

@@ -84,6 +84,7 @@ func TestModel(t *testing.T) {
 	t.Run("stops", func(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfStops, drawStops, []string{
 			"disks lost after a stop", "gaps accepted", "answers demanded after a scale-down",
+			"stops cut off " + inFlush, "stops cut off " + inDrain,
 		})
 	})
 	t.Run("changes", func(t *testing.T) {

@@ -5,6 +5,7 @@ package model
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
@@ -58,6 +59,11 @@ func drawStops(seed uint64) *History {
 	d.add(Op{Kind: opBucket, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * time.Minute}, Op{Kind: opCheck})
 	d.add(Op{Kind: opSettle}, Op{Kind: opCheck})
 	d.scaleDown()
+	for _, step := range []string{inFlush, inDrain} {
+		d.push()
+		d.add(Op{Kind: opReboot, Fault: step, Sleep: oneOf(r, 2*time.Second, 4*time.Second)})
+		d.add(Op{Kind: opSettle}, Op{Kind: opCheck})
+	}
 	h.Ops = d.ops
 	return h
 }
@@ -93,6 +99,54 @@ func (w *world) scaleDown(indexes []int, fault string) {
 		w.fail(unavailable, "one member is missing after a scale-down: %s", r)
 	}
 	w.count("answers demanded after a scale-down")
+}
+
+// opReboot stops all members of a calm cluster, kills them after Op.Sleep, and reboots their machines. They keep their
+// disks, so there is no gap. Op.Fault is the step of the stop that takes too long.
+const opReboot = "reboot"
+
+const (
+	inFlush = "in the flush"
+	inDrain = "in the drain of requests"
+)
+
+func (w *world) reboot(op Op) {
+	if !w.calm() {
+		return
+	}
+	writers := w.indexes()[:w.cfg.Members]
+	w.apply(Op{Kind: opBucket, Members: writers, Fault: bucketNoChunks})
+	if op.Fault == inDrain {
+		for _, i := range writers {
+			w.stallRequest(w.members[i], op.Sleep+time.Minute)
+		}
+		time.Sleep(time.Second)
+	}
+	w.apply(Op{Kind: opStop, Members: writers})
+	time.Sleep(op.Sleep)
+	w.atRest(func() {
+		for _, m := range w.members[:w.cfg.Members] {
+			if m.process != nil {
+				w.count("stops cut off " + op.Fault)
+			}
+			w.killAtRest(m)
+			m.copies++
+		}
+	})
+}
+
+// stallRequest begins a push whose body does not arrive for a while.
+func (w *world) stallRequest(m *member, d time.Duration) {
+	body, sender := io.Pipe()
+	time.AfterFunc(d, func() { _ = sender.Close() })
+	req, err := http.NewRequest(http.MethodPost, urlOf(m, "/loki/api/v1/push", nil), body)
+	w.must(err)
+	req.Header = headersOf(tenants[0])
+	go func() {
+		if resp, err := w.client.Do(req); err == nil {
+			_ = resp.Body.Close()
+		}
+	}()
 }
 
 // retire does opRetire. The lines of the member lose no replica in the model: if the stop leaves some behind, and they

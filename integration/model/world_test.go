@@ -185,6 +185,8 @@ func (w *world) apply(op Op) {
 		w.startMembers(op.Members)
 	case opRetire:
 		w.retire(w.members[op.Members[0]])
+	case opReboot:
+		w.reboot(op)
 	case opScaleDown:
 		w.scaleDown(op.Members, op.Fault)
 	case opStartAll:

@@ -421,8 +421,8 @@ func (a *App) Run(ctx context.Context) error {
 	started() // cancels what still waits for the start, also if ctx has not ended
 	waiting.Wait()
 	a.logger.Info("stopping", "cause", cmp.Or(context.Cause(ctx), errRequested))
-	a.ring.Leave()
 	a.states.Set("server", "Stopping")
+	a.beginLeaving()
 	a.delayShutdown(ctx)
 	a.lastStop()
 	a.ledger.BeginStop()

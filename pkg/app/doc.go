@@ -13,6 +13,7 @@
 // without need.
 //
 //	the member is LEAVING       other members take its pushes, /ready fails
+//	the log is sealed           it is trusted after a kill and a reboot; a single store seals it before the flush
 //	shutdown_delay passes       load balancers stop sending requests here
 //	syslog stops                the messages that have arrived are pushed
 //	HTTP stops                  requests that are running are finished

@@ -31,7 +31,7 @@ func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, termina
 		return fmt.Errorf("%w: the ingester is not running", writeapi.ErrUnavailable)
 	}
 	a.logger.Info("ingester shutdown requested", "flush", flush, "delete_ring_tokens", deleteTokens, "terminate", terminate)
-	a.ring.Leave()
+	a.beginLeaving()
 	var err error
 	if flush {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.set.Ingester.FlushTimeout)
@@ -49,6 +49,15 @@ func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, termina
 		a.stopping.send()
 	}
 	return err
+}
+
+// beginLeaving makes the member LEAVING. In a cluster, pushes then go to other members, so the log is sealed before
+// any step that a kill may cut off. A single store needs its log for as long as it serves requests.
+func (a *App) beginLeaving() {
+	a.ring.Leave()
+	if a.set.Clustered && a.writes() {
+		a.ingester.SealLogs()
+	}
 }
 
 // deleteTokens removes the file with the member's ring tokens.

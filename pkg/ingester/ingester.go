@@ -169,6 +169,13 @@ func (i *Ingester) Streams() map[string]int64 { return i.streams.countByTenant()
 // StopPushes makes a running ingester reject pushes; it still serves queries. It returns false if it was not running.
 func (i *Ingester) StopPushes() bool { return i.lifecycle.stopRunning() }
 
+// SealLogs rejects new pushes, waits for those in flight, and seals the logs. A kill during the rest of the stop then
+// leaves logs that provably have all lines. Queries and flushes go on. It may be called more than once.
+func (i *Ingester) SealLogs() {
+	i.logs.inflight.close()
+	i.logs.identity.Seal()
+}
+
 // KeepUnflushed disables the flush on shutdown: what is in memory stays in the log.
 func (i *Ingester) KeepUnflushed() { i.keepUnflushed.Store(true) }
 
@@ -218,7 +225,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 		i.serve(ctx)
 	}
 	i.lifecycle.enter(Stopping)
-	i.logs.inflight.close()
+	i.SealLogs()
 	if err == nil && i.cfg.FlushOnShutdown && !i.keepUnflushed.Load() && ctx.Err() != nil {
 		err = i.flusher.flushBeforeStop()
 	}

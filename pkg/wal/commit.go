@@ -145,7 +145,7 @@ func (l *Log) writeGroup(group []*waiter) error {
 		}
 	}
 	err := l.writeRecords(group)
-	if err == nil && l.cfg.Sync {
+	if err == nil && l.syncs {
 		err = l.file.Sync()
 	}
 	if err == nil {
@@ -211,7 +211,7 @@ func (l *Log) begin(seg uint64) error {
 	}
 	salt := rand.Uint32N(1<<32-1) + 1
 	_, err = file.WriteAt(encodeSegmentHeader(seg, salt), 0)
-	if err == nil && l.cfg.Sync {
+	if err == nil && l.syncs {
 		// Without it, a power failure can lose the directory entry, and so the whole file.
 		err = l.fs.SyncDir(l.cfg.Dir)
 	}

@@ -33,8 +33,8 @@
 // commit is acknowledged. The next run keeps the ID only if it can rule out a loss:
 //
 //   - The segments have all bytes of the extents.
-//   - The logs were closed, or they are the same files on a machine that has not restarted. A copy of an open log looks
-//     like a crash at the time of the copy, and so does a log whose end a power failure has taken.
+//   - The logs were sealed or closed, or they are the same files on a machine that has not restarted. A copy of an open
+//     log looks like a crash at the time of the copy, and so does a log whose end a power failure has taken.
 //
 // That leaves old copies of closed logs, and snapshots of the disk's blocks. Only a Mark that was kept on another disk
 // shows these.

@@ -23,6 +23,8 @@ type FS interface {
 	Truncate(name string, size int64) error
 	// Remove deletes a file.
 	Remove(name string) error
+	// SyncFile syncs a file, no matter who has written it.
+	SyncFile(name string) error
 	// SyncDir syncs a directory, so that the names of new files are durable.
 	SyncDir(dir string) error
 }
@@ -90,6 +92,14 @@ func (osFS) Create(name string) (File, error) {
 }
 
 func (osFS) Truncate(name string, size int64) error { return os.Truncate(name, size) }
+
+func (osFS) SyncFile(name string) error {
+	f, err := os.OpenFile(filepath.Clean(name), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
 
 func (osFS) SyncDir(dir string) error { return atomicfile.SyncDir(dir) }
 

@@ -51,6 +51,8 @@ type Identity struct {
 	// active is set from Open until Close, and failed while the file cannot be written.
 	active bool
 	failed bool
+	// sealed is set once Seal has synced the logs.
+	sealed bool
 }
 
 // NewIdentity returns an identity with a new ID. It touches no file before Open.
@@ -123,6 +125,9 @@ func (d *Identity) saveLocked() {
 		d.buf = d.state.encode(d.buf)
 		_, err = d.file.WriteAt(d.buf, 0)
 	}
+	if err == nil && d.sealed {
+		err = d.file.Sync()
+	}
 	if err != nil && !d.failed {
 		d.cfg.Log.Warn("cannot write the identity of the WAL, retrying", "err", err)
 	}
@@ -171,6 +176,31 @@ func (d *Identity) Renew() { d.update(func() { d.state.id = rand.Uint64() }) }
 
 // Reopen writes the files again after somebody else has removed or replaced them.
 func (d *Identity) Reopen() { d.update(d.closeFileLocked) }
+
+// Seal syncs the logs and marks them as closed, so that the next run trusts them after a kill and a reboot or a copy.
+// From now on the caller may append only records that a copy can lack without harm. These are synced, too: a power
+// failure must not leave the logs shorter than their extents.
+func (d *Identity) Seal() {
+	if d == nil {
+		return
+	}
+	d.mu.Lock()
+	logs, isDue := d.logs, d.active && !d.sealed
+	d.mu.Unlock()
+	if !isDue {
+		return
+	}
+
+	err := OS.SyncDir(d.cfg.Dir)
+	for _, l := range logs {
+		err = errors.Join(err, l.makeDurable())
+	}
+	if err != nil {
+		d.cfg.Log.Warn("cannot sync the WAL, it counts as open until the shutdown ends", "err", err)
+		return
+	}
+	d.update(func() { d.state.place, d.sealed = 0, true })
+}
 
 // Close records that the logs are closed, so that they may be moved or copied.
 func (d *Identity) Close() {

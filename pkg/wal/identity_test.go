@@ -95,6 +95,41 @@ func TestIdentityOfCopies(t *testing.T) {
 	require.False(t, openIdentified(t, backup).Reaches(second), "the copy does not catch up")
 }
 
+func TestSealedLogSurvivesAPowerFailure(t *testing.T) {
+	dir := t.TempDir()
+	d := openIdentified(t, dir)
+	disk := &slowDisk{FS: OS, named: map[string]bool{}, safe: map[string]int64{}}
+	d.log.fs = disk
+	d.fill(t, 3)
+	first, older := d.Mark(), copyOf(t, dir)
+	d.Seal()
+	d.fill(t, 2)
+	for _, name := range disk.made {
+		require.True(t, disk.named[name], name)
+		require.NoError(t, os.Truncate(name, disk.safe[name]))
+	}
+
+	require.False(t, openIdentified(t, older).Reaches(first), "a copy from before the seal")
+	moved := copyOf(t, dir)
+	next := openIdentified(t, moved)
+	require.True(t, next.Reaches(d.Mark()))
+	require.False(t, openIdentified(t, dir).Reaches(next.Mark()), "a sealed copy from before the next run")
+	require.False(t, openIdentified(t, copyOf(t, moved)).Reaches(first), "the next run has opened the log again")
+}
+
+type unsyncableDisk struct{ FS }
+
+func (unsyncableDisk) SyncFile(string) error { return os.ErrPermission }
+
+func TestLogThatCannotBeSyncedStaysOpen(t *testing.T) {
+	dir := t.TempDir()
+	d := openIdentified(t, dir)
+	d.log.fs = unsyncableDisk{OS}
+	d.fill(t, 1)
+	d.Seal()
+	require.False(t, openIdentified(t, copyOf(t, dir)).Reaches(d.Mark()))
+}
+
 func TestIdentityOfARemovedDirectory(t *testing.T) {
 	dir := t.TempDir()
 	d := openIdentified(t, dir)

@@ -80,6 +80,8 @@ type Log struct {
 	fileEnd int64
 	salt    uint32
 	group   []byte
+	// syncs is set if commits wait for fsync. It changes only while there is no leader.
+	syncs bool
 
 	mu     sync.Mutex
 	closed bool
@@ -116,7 +118,7 @@ func Open(cfg Config, fs FS) (*Log, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	l := &Log{cfg: cfg, fs: fs}
+	l := &Log{cfg: cfg, fs: fs, syncs: cfg.Sync}
 	l.idle = sync.NewCond(&l.mu)
 	if err := fs.MkdirAll(cfg.Dir); err != nil {
 		return nil, fmt.Errorf("cannot create the directory of the write-ahead log: %w", err)
@@ -313,6 +315,25 @@ func (l *Log) TruncateBefore(seg uint64) (int, error) {
 		}
 		removed++
 	}
+}
+
+// makeDurable syncs all segments, and makes later commits wait for fsync.
+func (l *Log) makeDurable() error {
+	l.mu.Lock()
+	for l.busy {
+		l.idle.Wait()
+	}
+	l.syncs = true
+	segments := slices.Clone(l.segments)
+	l.mu.Unlock()
+
+	for _, s := range segments {
+		// An absent segment was truncated meanwhile, or else the next run misses it in the extent.
+		if err := l.fs.SyncFile(segmentName(l.cfg.Dir, s.number)); err != nil && !isAbsent(err) {
+			return err
+		}
+	}
+	return l.fs.SyncDir(l.cfg.Dir)
 }
 
 // Close waits for running appends and closes the current segment. Later appends return ErrClosed.

@@ -2,6 +2,7 @@ package wal
 
 import (
 	"fmt"
+	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -36,6 +37,17 @@ func (d *slowDisk) SyncDir(dir string) error {
 		d.named[name] = true
 	}
 	return d.FS.SyncDir(dir)
+}
+
+func (d *slowDisk) SyncFile(name string) error {
+	info, err := os.Stat(name)
+	if err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.safe[name] = info.Size()
+	return d.FS.SyncFile(name)
 }
 
 type slowFile struct {
