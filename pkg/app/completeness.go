@@ -43,6 +43,7 @@ func (a *App) newLedger() error {
 		Watermarks: a.watermarks.Marks,
 		Watermark:  a.watermarks.Own,
 		WAL:        a.walIdentity,
+		MaxAhead:   a.maxAhead,
 		Flushed:    a.shipper.Refresh,
 		Lost:       a.peerDown,
 		Log:        a.logger.With("component", "cluster"),
@@ -65,6 +66,15 @@ func (a *App) newLedger() error {
 		}
 	}
 	return a.registry.Register(a.ledger)
+}
+
+// maxAhead returns the longest creation_grace_period of any tenant.
+func (a *App) maxAhead() time.Duration {
+	longest := a.limits.Defaults().CreationGracePeriod
+	for _, id := range a.limits.Tenants() {
+		longest = max(longest, a.limits.For(id).CreationGracePeriod)
+	}
+	return longest
 }
 
 // awaitDeadFor returns how long a dead member is kept while answers lack its lines. By then a member that is only cut

@@ -245,7 +245,7 @@ func (c *testCluster) hint(by string, holders ...string) {
 // read makes a read on a member, which misses the members that it does not reach.
 func (c *testCluster) read(id string) *Read {
 	m := c.running[id]
-	r := m.Begin(c.t.Context(), m.Ticket(), &logql.FetchStats{})
+	r := m.Begin(c.t.Context(), m.Ticket(), 0, &logql.FetchStats{})
 	for _, other := range r.Members() {
 		if !other.Self && m.Health(other.Addr) == rpc.Unavailable {
 			r.Miss(c.t.Context(), &other, nil)

@@ -76,6 +76,7 @@
 //     the ring have flushed what they had when it departed. It causes a warning only together with another missing
 //     member. The same holds for the former disk of a member, and for a member that could not record its stop.
 //   - No flush makes up for the lines that a stop has left behind once all their disks are gone (unfinished.go).
+//     Such a gap concerns only the reads of times that these lines can have.
 //
 // Members say in their records which absent peers they have outlived (outlive.go). A departed member does not count
 // together with missing members that have outlived it, because they share no line outside the bucket.

@@ -64,6 +64,8 @@ type Deps struct {
 	// Watermarks asks the members which of their lines are in the bucket. Watermark tells that of this member.
 	Watermarks func(ctx context.Context) watermark.Marks
 	Watermark  func() time.Time
+	// MaxAhead returns how far in the future the timestamp of a pushed line may be at present. It may be nil.
+	MaxAhead func() time.Duration
 	// Flushed is called when the bucket may have index files that were not announced to this member, before a read
 	// relies on them. Lost is called when a member outside the ring is found. Neither may call the Ledger.
 	Flushed func()
@@ -126,9 +128,11 @@ type Ledger struct {
 	// finished is the field of that name in the record. It is replaced, never changed.
 	finished []process
 	// unfinished has the unfinished stops whose disks are not back, sorted. It is replaced, never changed.
-	// stopsUnfinished is set once this process has begun to stop (unfinished.go).
-	unfinished      []process
-	stopsUnfinished bool
+	// ownStop has this process once it has begun to stop (unfinished.go).
+	unfinished []process
+	ownStop    []process
+	// aheadMillis is the field of that name in the record.
+	aheadMillis int64
 	// stopSeenAt is when this member last added to these lists by itself. An older view may lack the records.
 	stopSeenAt time.Time
 	// joined is set once this member has been active in the ring.
@@ -176,6 +180,7 @@ func New(cfg Config, deps Deps) *Ledger {
 	l.listing, l.publishing = newSharedCall(listTimeout, l.list), newSharedCall(publishTimeout, l.publish)
 	l.view.Store(&view{})
 	l.load()
+	l.noteAhead()
 	l.author = authorOf(cfg.Self.ID, l.disk)
 	l.sync()
 	l.save()
@@ -284,6 +289,7 @@ func (l *Ledger) sync() []ring.Member {
 	l.noteFinishedLocked(v)
 	l.noteUnfinishedLocked(v, unfinished)
 	l.observeLocked(v)
+	l.boundStopsLocked(v)
 	l.noteAbsencesLocked(v)
 	l.noteRegisteredLocked(v)
 	return members

@@ -395,7 +395,7 @@ func TestRequests(t *testing.T) {
 		require.EqualValues(t, 1, during(func() {
 			request := a.Ticket()
 			for range 3 {
-				r := a.Begin(t.Context(), request, &logql.FetchStats{})
+				r := a.Begin(t.Context(), request, 0, &logql.FetchStats{})
 				r.Miss(t.Context(), &ring.Member{ID: "b", Addr: "b"}, nil)
 			}
 		}), "reads of one request that miss a member")

@@ -39,6 +39,7 @@ func (l *Ledger) runRegister(ctx context.Context) {
 				l.reviews.Add(-1)
 				l.settle(ctx, 0)
 			}
+			l.noteAhead()
 			if l.publishDue() {
 				l.tryPublish(ctx)
 				l.sync()

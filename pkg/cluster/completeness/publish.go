@@ -167,10 +167,11 @@ func (l *Ledger) nextRecord(v *view) []*exposure {
 		WAL:         &mark,
 		Outlived:    l.outlived,
 		Unfinished:  l.unfinished,
+		AheadMillis: l.aheadMillis,
 		Finished:    l.finished,
 	}
-	if l.stopsUnfinished && !l.left && !slices.Contains(r.Unfinished, r.process()) {
-		r.Unfinished = append(slices.Clone(r.Unfinished), r.process())
+	if !l.left {
+		r.Unfinished = mergeStops(slices.Concat(l.unfinished, l.ownStop))
 	}
 	for _, name := range l.continues {
 		if v.has(name) && !slices.Contains(r.Continues, name) {

@@ -36,8 +36,9 @@ type Read struct {
 func (l *Ledger) Ticket() Ticket { return l.listing.ticket() }
 
 // Begin starts a read of a request, which records its facts in fetches. The read has to ask the members that Members
-// returns. Begin lists the register if a member is known to be missing, and else if the view is too old.
-func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.FetchStats) *Read {
+// returns. Begin lists the register if a member is known to be missing, and else if the view is too old. The read
+// wants no line with a timestamp before startNanos.
+func (l *Ledger) Begin(ctx context.Context, request Ticket, startNanos int64, fetches *logql.FetchStats) *Read {
 	r := &Read{ledger: l, request: request, began: time.Now(), fetches: fetches}
 	var err error
 	if l.deps.Bucket != nil {
@@ -50,6 +51,9 @@ func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.Fetch
 	l.sync()
 	l.mu.Lock()
 	r.members, r.before, r.outside = l.members, l.observed, l.outsideLocked()
+	r.outside = slices.DeleteFunc(r.outside, func(a absentee) bool {
+		return a.gap && !l.gapReachesLocked(a.id, startNanos)
+	})
 	l.mu.Unlock()
 	if len(r.members) == 0 || len(r.members) == 1 && r.members[0].State == ring.Pending {
 		// The member is still looking for the others, and does not know whom it misses.

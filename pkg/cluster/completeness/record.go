@@ -48,6 +48,8 @@ type record struct {
 	Outlived []string `json:"outlived,omitempty"`
 	// Unfinished has the processes, of any member, that have stopped and left lines behind (unfinished.go).
 	Unfinished []process `json:"unfinished,omitempty"`
+	// AheadMillis is how far in the future timestamps were allowed to be, at most, since the member last left cleanly.
+	AheadMillis int64 `json:"ahead,omitempty"`
 	// Finished has the processes that have left, but could tell only their peers (transfers.go).
 	Finished []process `json:"finished,omitempty"`
 }

@@ -133,6 +133,9 @@ func (l *Ledger) inheritLocked(last *record, hasLines bool) {
 	l.continues = append(l.continues, last.Continues...)
 	l.setStopsLocked(&l.finished, slices.Concat(l.finished, last.Finished))
 	l.setStopsLocked(&l.unfinished, slices.Concat(l.unfinished, last.Unfinished))
+	if !last.Left {
+		l.aheadMillis = max(l.aheadMillis, last.AheadMillis)
+	}
 	if hasLines {
 		l.outlived = last.Outlived
 	}

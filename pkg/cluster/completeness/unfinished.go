@@ -3,6 +3,7 @@ package completeness
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -18,6 +19,9 @@ import (
 // gone, and so are the disks that may have had its other replicas, their records stay and answers have a warning.
 // That ends when an operator gives the member up, or after the horizon.
 //
+// A gap does not concern a read that begins after the latest timestamp that the process could have accepted. The
+// process records that bound. If it could not, the first member that finds its disk gone does so.
+//
 // Disks that are lost in crashes alone cause no such warning. A new cluster on a copy of the bucket looks the same.
 // A lost disk shows only once the next process has written its record.
 
@@ -27,7 +31,11 @@ type process struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Exposed is set in a finished stop (transfers.go) if some of its transfers lack replicas.
 	Exposed bool `json:"exposed,omitempty"`
+	// UntilMillis bounds the timestamps of the lines of an unfinished stop. It is 0 while no bound is known.
+	UntilMillis int64 `json:"until,omitempty"`
 }
+
+func (p process) untilMillis() int64 { return cmp.Or(p.UntilMillis, math.MaxInt64) }
 
 func (r *record) process() process { return process{ID: r.ID, Incarnation: r.Incarnation} }
 
@@ -35,12 +43,61 @@ func (p process) is(other process) bool {
 	return p.ID == other.ID && p.Incarnation == other.Incarnation
 }
 
-// BeginStop notes that this process stops. The stop counts as unfinished until Leave. Run writes the record.
+// BeginStop notes that this process stops, and that its log takes no more lines. The stop counts as unfinished until
+// Leave. Run writes the record.
 func (l *Ledger) BeginStop() {
+	l.noteAhead()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.stopsUnfinished = true
+	self := &l.cfg.Self
+	l.ownStop = []process{{ID: self.ID, Incarnation: self.Incarnation, UntilMillis: l.latestAcceptedLocked()}}
 	l.version++
+}
+
+// noteAhead follows a limit that is raised. A lowered limit does not take back the lines that were accepted before.
+func (l *Ledger) noteAhead() {
+	if l.deps.MaxAhead == nil {
+		return
+	}
+	ahead := l.deps.MaxAhead().Milliseconds()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if ahead > l.aheadMillis {
+		l.aheadMillis = ahead
+		l.version++
+	}
+}
+
+// latestAcceptedLocked returns the latest timestamp that any member can have accepted so far, in milliseconds. The
+// limits of all members count, because a line is validated by the member that gets the push.
+func (l *Ledger) latestAcceptedLocked() int64 {
+	ahead := l.aheadMillis
+	for _, r := range l.observed.records {
+		ahead = max(ahead, r.AheadMillis)
+	}
+	return time.Now().UnixMilli() + ahead
+}
+
+// boundStopsLocked gives a bound to the unfinished stops that lack one, once their disks are gone. Until then the
+// process may only be cut off, and still take lines.
+func (l *Ledger) boundStopsLocked(v *view) {
+	stops := slices.Clone(l.unfinished)
+	for i, p := range stops {
+		if p.UntilMillis != 0 {
+			continue
+		}
+		if r := l.goneLocked()[p.ID]; r != nil && l.standsForLocked(v, r, p) {
+			stops[i].UntilMillis = l.latestAcceptedLocked()
+		}
+	}
+	l.setStopsLocked(&l.unfinished, stops)
+}
+
+// gapReachesLocked reports whether the unfinished stops of a member may have left lines at or after a timestamp.
+func (l *Ledger) gapReachesLocked(id string, startNanos int64) bool {
+	return slices.ContainsFunc(l.unfinished, func(p process) bool {
+		return p.ID == id && startNanos/int64(time.Millisecond) <= p.untilMillis()
+	})
 }
 
 // StopUnfinished writes the record of BeginStop before the process ends, unless the bucket has just failed to take it.
@@ -83,12 +140,21 @@ func (l *Ledger) noteUnfinishedLocked(v *view, seen []process) {
 	l.setStopsLocked(&l.unfinished, stops)
 }
 
+// mergeStops sorts stops in place, and removes duplicates. Each bound of a stop is valid, so the lowest one stays.
+func mergeStops(stops []process) []process {
+	slices.SortFunc(stops, func(a, b process) int {
+		return cmp.Or(
+			cmp.Compare(a.ID, b.ID),
+			cmp.Compare(a.Incarnation, b.Incarnation),
+			cmp.Compare(a.untilMillis(), b.untilMillis()),
+		)
+	})
+	return slices.CompactFunc(stops, func(a, b process) bool { return a.is(b) && a.Exposed == b.Exposed })
+}
+
 // setStopsLocked replaces a list of processes that the record of this member has.
 func (l *Ledger) setStopsLocked(list *[]process, stops []process) {
-	slices.SortFunc(stops, func(a, b process) int {
-		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Incarnation, b.Incarnation))
-	})
-	if stops = slices.Compact(stops); !slices.Equal(stops, *list) {
+	if stops = mergeStops(stops); !slices.Equal(stops, *list) {
 		*list = stops
 		l.version++
 	}

@@ -2,11 +2,13 @@ package completeness
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/logql"
 	"logstore/pkg/ring"
 )
 
@@ -166,4 +168,54 @@ func TestMembersWithTheirDisksCauseNoWarningBeforeTheirRecords(t *testing.T) {
 		pass(time.Minute)
 		require.Empty(t, c.warnings("c"))
 	})
+}
+
+func TestGapConcernsNoLaterTimes(t *testing.T) {
+	const raised, downtime = 3 * time.Hour, 5 * time.Minute
+	for name, test := range map[string]struct {
+		stop func(c *testCluster, id string)
+		// slack is the time by which the bound may be too late.
+		slack time.Duration
+	}{
+		"the process records its stop": {(*testCluster).stopUnfinished, time.Millisecond},
+		"only peers see the stop":      {(*testCluster).killWhileLeaving, downtime + time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 1, nil, func(t *testing.T, c *testCluster) {
+				var ahead atomic.Int64
+				c.configure = func(_ *Config, deps *Deps) {
+					deps.MaxAhead = func() time.Duration { return time.Duration(ahead.Load()) }
+				}
+				c.start("a", "b")
+				// Only earlier processes have seen the limit under which the lines were accepted.
+				ahead.Store(int64(raised))
+				pass(time.Minute)
+				ahead.Store(0)
+				c.kill("a", "b")
+				c.start("a", "b")
+				pass(time.Minute)
+
+				latest := time.Now().Add(raised)
+				test.stop(c, "a")
+				pass(downtime)
+				c.startEmpty("a")
+				pass(10 * time.Minute)
+				c.start("new")
+				pass(time.Minute)
+				for id, m := range c.running {
+					warnsFrom := func(start time.Time) bool {
+						return m.Begin(t.Context(), m.Ticket(), start.UnixNano(), &logql.FetchStats{}).Incomplete()
+					}
+					require.True(t, warnsFrom(latest), id)
+					require.False(t, warnsFrom(latest.Add(test.slack)), id)
+				}
+			})
+		})
+	}
+}
+
+// Release 0.12.0 repeats the stops of its peers without their bounds.
+func TestMergeStopsKeepsTheLowestBound(t *testing.T) {
+	stops := []process{{ID: "b"}, {ID: "a"}, {ID: "a", UntilMillis: 9}, {ID: "a", UntilMillis: 7}}
+	require.Equal(t, []process{{ID: "a", UntilMillis: 7}, {ID: "b"}}, mergeStops(stops))
 }

@@ -39,7 +39,7 @@ func (l *TenantLister) Serve(s *rpc.Server) { callTenants.Serve(s, l.Own) }
 // warnings that the answer to the query must have: the query itself asks no member for a tenant that is not listed.
 func (l *TenantLister) List(ctx context.Context, span model.Interval) (ids, warnings []string, err error) {
 	missed, lookups := &logql.FetchStats{}, &logql.FetchStats{}
-	read := beginRead(ctx, l.Ledger, missed)
+	read := beginRead(ctx, l.Ledger, span.Start, missed)
 	for _, answer := range askAll(ctx, callTenants, l.Members, read.Members(), span, l.Own) {
 		if answer.Err != nil {
 			read.Miss(ctx, &answer.Member, answer.Err)

@@ -48,11 +48,13 @@ func (w *DataVersions) newInquiry(span model.Interval) *inquiry {
 }
 
 // beginRead starts a read of all members for the request of a context.
-func beginRead(ctx context.Context, ledger *completeness.Ledger, fetches *logql.FetchStats) *completeness.Read {
+func beginRead(
+	ctx context.Context, ledger *completeness.Ledger, startNanos int64, fetches *logql.FetchStats,
+) *completeness.Read {
 	if q := inquiryOf(ctx); q != nil {
-		return ledger.Begin(ctx, q.ticket, fetches)
+		return ledger.Begin(ctx, q.ticket, startNanos, fetches)
 	}
-	return ledger.Begin(ctx, ledger.Ticket(), fetches)
+	return ledger.Begin(ctx, ledger.Ticket(), startNanos, fetches)
 }
 
 // WithoutSurvey returns a context whose reads ask all members, and not the index.

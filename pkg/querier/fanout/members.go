@@ -122,9 +122,10 @@ func lacksMemory(err error) bool {
 }
 
 // ask calls fn for each member that is present and may hold lines of an interval, concurrently.
-// It fails if this member has lines and none answers.
-func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
-	r := &read{m: m, ctx: ctx, lacking: map[string]bool{}, report: beginRead(ctx, m.deps.Ledger, logql.FetchStatsOf(ctx))}
+// It fails if this member has lines and none answers. startNanos is the start of the range that the client wants, of
+// which span may have the whole days.
+func (m *Members) ask(ctx context.Context, startNanos int64, span model.Interval, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
+	r := &read{m: m, ctx: ctx, lacking: map[string]bool{}, report: beginRead(ctx, m.deps.Ledger, startNanos, logql.FetchStatsOf(ctx))}
 	r.count()
 	members := r.report.Members()
 	one := func(ctx context.Context, member ring.Member) error {
@@ -193,7 +194,7 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 		return remotequery.DigestsOf(streams)
 	})
 	// The chunks of other members are open as long as the context of the query.
-	err := m.ask(ctx, model.Covering(sel.Interval.Start, max(sel.Interval.Start, sel.Interval.End-1), 1), func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, sel.Interval.Start, model.Covering(sel.Interval.Start, max(sel.Interval.Start, sel.Interval.End-1), 1), func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -248,18 +249,19 @@ func (m *Members) LabelNames(ctx context.Context, sel logql.Selection) ([]string
 
 // LabelValues returns the values of all members.
 func (m *Members) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
+	asked := sel
 	if sel.WholeDays {
-		sel.Interval = sel.Days() // Calls of other members do not carry the flag.
+		asked.Interval = sel.Days() // Calls of other members do not carry the flag.
 	}
 	return m.names(ctx, sel, func(ctx context.Context, src logql.Queryable) ([]string, error) {
-		return src.LabelValues(ctx, name, sel)
+		return src.LabelValues(ctx, name, asked)
 	})
 }
 
 func (m *Members) names(ctx context.Context, sel logql.Selection, ask func(context.Context, logql.Queryable) ([]string, error)) ([]string, error) {
 	var mu sync.Mutex
 	all := map[string]struct{}{}
-	err := m.ask(ctx, sel.Days(), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, sel.Interval.Start, sel.Days(), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
 		names, err := ask(ctx, src)
 		mu.Lock()
 		defer mu.Unlock()
@@ -275,7 +277,7 @@ func (m *Members) names(ctx context.Context, sel logql.Selection, ask func(conte
 func (m *Members) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	var mu sync.Mutex
 	var all []labels.Labels
-	err := m.ask(ctx, sel.Days(), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, sel.Interval.Start, sel.Days(), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
 		series, err := src.Series(ctx, sel)
 		mu.Lock()
 		defer mu.Unlock()

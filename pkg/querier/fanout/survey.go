@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -114,7 +115,7 @@ func askAll[A any](
 func (w *DataVersions) survey(ctx context.Context, id string, span model.Interval) *survey {
 	ctx = tenant.Inject(ctx, id)
 	fetches := &logql.FetchStats{}
-	read := beginRead(ctx, w.Ledger, fetches)
+	read := beginRead(ctx, w.Ledger, math.MinInt64, fetches) // The holdings serve reads of any time.
 	s, exposed := &survey{holdings: map[string]holding{}, counted: span}, false
 	// The epoch of this member changes before one of the others is missing, so it is read last.
 	for _, a := range askAll(ctx, callSurvey, w.Members, read.Members(), span, w.state) {

@@ -73,7 +73,7 @@ func (p *Tailer) incomplete(ctx context.Context, missing []ring.Member, last boo
 	if last {
 		request = p.Ledger.Ticket()
 	}
-	read := p.Ledger.Begin(ctx, request, &logql.FetchStats{})
+	read := p.Ledger.Begin(ctx, request, time.Now().UnixNano(), &logql.FetchStats{})
 	for i := range missing {
 		read.Miss(ctx, &missing[i], nil)
 	}
