@@ -4,9 +4,12 @@ import (
 	"context"
 	"encoding/binary"
 	"maps"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
+	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/iolock"
 	"logstore/pkg/deletes"
@@ -23,6 +26,8 @@ type ChunkSet struct {
 	Chunks []schema.ChunkName
 	// Deletions match the lines that do not count as a part of the set.
 	Deletions Deletions
+	// Cutoff, if set, returns the time in milliseconds before which the lines of a chunk do not count either.
+	Cutoff func(schema.ChunkName, labels.Labels) int64
 }
 
 // NewChunkSet returns a set of chunks in any order. It takes ownership of the slice.
@@ -100,6 +105,10 @@ func (s ChunkSet) Read(ctx context.Context, name schema.ChunkName, filters []*de
 	if c == nil {
 		return lines, err
 	}
+	cutoff := int64(math.MinInt64)
+	if s.Cutoff != nil {
+		cutoff = s.Cutoff(name, c.Labels)
+	}
 	ignored := matcherOf(s.Deletions[name.Key()], c)
 	matchers := make([]*deletes.Matcher, len(filters))
 	for i := range filters {
@@ -112,7 +121,7 @@ func (s ChunkSet) Read(ctx context.Context, name schema.ChunkName, filters []*de
 	defer it.Close()
 	matches := func(m *deletes.Matcher) bool { return m != nil && m.Match(it.Timestamp(), it.Line(), it.Metadata()) }
 	for it.Next() {
-		if matches(ignored) {
+		if it.Timestamp()/int64(time.Millisecond) < cutoff || matches(ignored) {
 			continue
 		}
 		var filter *deletes.Filter

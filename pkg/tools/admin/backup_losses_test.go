@@ -218,6 +218,23 @@ func TestExpiredPieceOfARewrittenChunkIsNotLost(t *testing.T) {
 	n.backup(cli.ExitOK, n.file)
 }
 
+func TestChunkExpiresWithoutItsDeletedEnd(t *testing.T) {
+	for last, want := range map[string]int{"ann again": cli.ExitOK, "neither deleted nor expired": cli.ExitFindings} {
+		t.Run(last, func(t *testing.T) {
+			n := newNightly(t)
+			n.flush(3, "api", 0, "api")
+			n.flush(5, "dev", -1, "before midnight", last, "ann")
+			n.backup(cli.ExitOK, n.file)
+			n.request(`{app="dev"} |= "ann"`)
+			n.smallStore.compact()
+			n.dropIndex(6)
+			n.dropIndex(5)
+			n.sizeHorizon(6)
+			n.backup(want, n.file)
+		})
+	}
+}
+
 func TestLostDayIsHeldUntilItIsBack(t *testing.T) {
 	n := newNightly(t)
 	first, before := n.fill(), n.lines(n.file)

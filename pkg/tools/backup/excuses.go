@@ -51,22 +51,29 @@ func (x *excuses) read(ctx context.Context) error {
 }
 
 // unexcused returns those chunks of one tenant that have not expired, and that no filter deletes whole. If the labels
-// matter for that, it reads one chunk of each stream. expiring returns the part of a chunk whose expiry counts.
-func (x *excuses) unexcused(
-	ctx context.Context, gone fsck.ChunkSet, filters []*deletes.Filter,
-	expiring func(schema.ChunkName) schema.ChunkName,
-) (fsck.ChunkSet, error) {
+// matter for that, it reads one chunk of each stream. The result leaves out the expired lines of these chunks.
+func (x *excuses) unexcused(ctx context.Context, gone fsck.ChunkSet, filters []*deletes.Filter) (fsck.ChunkSet, error) {
 	filters = slices.DeleteFunc(slices.Clone(filters), func(f *deletes.Filter) bool { return !f.WholeStreams() })
 	var policies []*retention.Tenant
 	for _, decision := range x.decisions {
 		policies = append(policies, decision.Tenant(gone.Chunks[0].Tenant))
 	}
 	gone = gone.Where(func(name schema.ChunkName) bool {
-		hasExpiredBySize := expiring(name).Through < x.sizeHorizon && x.From.StoreOf(name).Filesystem
+		hasExpiredBySize := name.Through < x.sizeHorizon && x.From.StoreOf(name).Filesystem
 		return !hasExpiredBySize && !slices.ContainsFunc(policies, func(t *retention.Tenant) bool {
-			return !t.ByStream() && t.Stream(labels.EmptyLabels()).Expires(expiring(name))
+			return !t.ByStream() && t.Stream(labels.EmptyLabels()).Expires(name)
 		})
 	})
+	// A rewrite can shorten a chunk, or cut it into pieces. So its beginning may expire before its end.
+	gone.Cutoff = func(name schema.ChunkName, stream labels.Labels) (cutoff int64) {
+		if x.From.StoreOf(name).Filesystem {
+			cutoff = x.sizeHorizon
+		}
+		for _, t := range policies {
+			cutoff = max(cutoff, t.Stream(stream).For(name))
+		}
+		return cutoff
+	}
 	if len(filters) == 0 && !slices.ContainsFunc(policies, (*retention.Tenant).ByStream) {
 		return gone, nil
 	}
@@ -90,7 +97,7 @@ func (x *excuses) unexcused(
 	})
 	return gone.Where(func(name schema.ChunkName) bool {
 		stream, isReadable := labelsOf[fsck.StreamOf(name.ChunkRef)]
-		expires := func(t *retention.Tenant) bool { return t.Stream(stream).Expires(expiring(name)) }
+		expires := func(t *retention.Tenant) bool { return t.Stream(stream).Expires(name) }
 		covers := func(f *deletes.Filter) bool { return f.Covers(name.Bounds()) && f.MatchStream(stream) }
 		return !isReadable || (!slices.ContainsFunc(policies, expires) && !slices.ContainsFunc(filters, covers))
 	}), err

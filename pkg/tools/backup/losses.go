@@ -19,7 +19,7 @@ import (
 //
 //  1. New chunks of the same stream cover the chunk's time. The compactor has merged or rewritten it.
 //  2. The retention, a size bound or a delete request removes the whole chunk (excuses.go).
-//  3. The current chunks have its lines, or delete requests match them.
+//  3. The current chunks have its lines, delete requests match them, or they have expired.
 //
 // A tenant's day is lost if any line is left after that. A chunk counts for the day on which it begins. All
 // chunks are read from the backup.
@@ -164,17 +164,7 @@ func (c *comparison) isLost(ctx context.Context, before, now []*entry, withPendi
 		return false, err
 	}
 	filters := c.filtersOf(before[0].Tenant, withPending)
-	// A rewrite can cut a chunk into pieces that expire one by one. So its beginning may expire before its end.
-	firstPiece := func(name schema.ChunkName) schema.ChunkName {
-		for _, e := range added[fsck.StreamOf(name.ChunkRef)] {
-			if e.From <= name.Through && name.Through <= e.Through {
-				name.Through = name.From
-				break
-			}
-		}
-		return name
-	}
-	gone, err := c.excuses.unexcused(ctx, gone, filters, firstPiece)
+	gone, err := c.excuses.unexcused(ctx, gone, filters)
 	if err != nil {
 		return false, err
 	}
