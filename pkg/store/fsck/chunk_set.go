@@ -86,6 +86,8 @@ type Lines struct {
 	Fetched
 	// Hashes has a key for each line. Its value is the first filter that matches the line, or nil.
 	Hashes map[uint64]*deletes.Filter
+	// Counts has the number of lines that each filter matches in the chunk, even if an earlier filter matches them.
+	Counts []int
 }
 
 // Matching returns the number of lines that a filter matches.
@@ -110,6 +112,7 @@ func (s ChunkSet) Read(ctx context.Context, name schema.ChunkName, filters []*de
 		cutoff = s.Cutoff(name, c.Labels)
 	}
 	ignored := matcherOf(s.Deletions[name.Key()], c)
+	lines.Counts = make([]int, len(filters))
 	matchers := make([]*deletes.Matcher, len(filters))
 	for i := range filters {
 		matchers[i] = matcherOf(filters[i:i+1], c)
@@ -125,8 +128,11 @@ func (s ChunkSet) Read(ctx context.Context, name schema.ChunkName, filters []*de
 			continue
 		}
 		var filter *deletes.Filter
-		if i := slices.IndexFunc(matchers, matches); i >= 0 {
-			filter = filters[i]
+		for i, m := range slices.Backward(matchers) {
+			if matches(m) {
+				filter = filters[i]
+				lines.Counts[i]++
+			}
 		}
 		identity = binary.AppendVarint(append(identity[:0], stream...), it.Timestamp())
 		identity = chunk.AppendIdentity(identity, it.Line(), it.Metadata())

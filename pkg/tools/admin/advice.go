@@ -24,7 +24,8 @@ var advice = []struct {
 		"days into a spare directory, migrate them, and remove the object __logstore__/restore.json", false},
 	{migrate.ErrSameTable, "", true},
 	{migrate.ErrUnknownPast, ". Run this command with -copy-deleted to copy such lines, or with -skip-deleted to " +
-		"leave them out", false},
+		"leave them out. The flag applies to all of these requests. If the lines of one must stay deleted, send the " +
+		"same request to the old store before you use -copy-deleted", false},
 	{migrate.ErrUnknownOrigin, ". In either case, then run this command with -keep-matching", false},
 }
 

@@ -118,6 +118,10 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 		o.Notef("%s not carried out yet: the new configuration does it. Do not start the store with the old one any "+
 			"more, or migrate again afterwards", plural(int64(result.PendingRequests), "delete request"))
 	}
+	if c.cfg.Write && result.Plan.Matching.Lines > 0 {
+		o.Notef("if the new store has processed a matching request recently, it may hide the copied lines for " +
+			"some minutes, even after a restart: query them there before you remove the old store")
+	}
 	noteRuleFiles(ctx, o, from, to)
 	err = migrated(result, c.cfg).write(o, c.json)
 	if result.EmptyIndex == "" {

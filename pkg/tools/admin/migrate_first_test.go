@@ -75,6 +75,32 @@ var firstMigrations = map[string]func(t *testing.T, from, to smallStore){
 		from.migrateTo(to, cli.ExitOK, "-write", "-verify", "-copy-deleted")
 		to.requireLines("1 ann", "2 bob", "8 ann")
 	},
+	"both stores were sent the same request": func(t *testing.T, from, to smallStore) {
+		from.migrateTo(to, cli.ExitOK, "-write")
+		to.request()
+		from.request()
+		from.migrateTo(to, cli.ExitOK)
+		to.compact()
+		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-write", "-verify"), "2 lines left out")
+		to.requireLines("2 bob")
+		from.cancel()
+		from.migrateTo(to, cli.ExitFailure, "-write")
+	},
+	"an erasure is among the requests": func(t *testing.T, from, to smallStore) {
+		from.migrateTo(to, cli.ExitOK, "-write")
+		to.request()
+		to.requestFor(`{app="api"}`)
+		to.compact()
+		output := from.migrateTo(to, cli.ExitFailure)
+		require.Regexp(t, `acme:\w+ matches 2: {app="api"} \|= "ann"\n`, output)
+		require.Regexp(t, `acme:\w+ matches 3: {app="api"}\n`, output)
+		require.Contains(t, output, "applies to all")
+		require.Equal(t, output, from.migrateTo(to, cli.ExitFailure, "-write"))
+		from.request()
+		require.NotContains(t, from.migrateTo(to, cli.ExitFailure), `"ann"`)
+		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-write", "-verify", "-copy-deleted"), "may hide")
+		to.requireLines("2 bob")
+	},
 	"the request that clears a trial is pending": func(t *testing.T, from, to smallStore) {
 		from.migrateTo(to, cli.ExitOK, "-write", "-from=2026-01-11")
 		to.request()

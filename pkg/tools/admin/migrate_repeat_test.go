@@ -56,10 +56,12 @@ func (s smallStore) flush(lines ...string) {
 }
 
 // request creates a request to delete the lines with "ann".
-func (s smallStore) request() {
+func (s smallStore) request() { s.requestFor(`{app="api"} |= "ann"`) }
+
+func (s smallStore) requestFor(query string) {
 	_, requests := s.compactor(s.open())
 	_, err := requests.Add(s.t.Context(), "acme", deletes.Params{
-		Query: `{app="api"} |= "ann"`,
+		Query: query,
 		Start: smallStoreStart.UnixNano(),
 		End:   smallStoreStart.Add(time.Minute).UnixNano(),
 	})

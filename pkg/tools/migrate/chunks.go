@@ -51,6 +51,8 @@ type chunkPlan struct {
 	actions map[model.ChunkRef]Action
 	matches map[verdict]Matches
 	stale   map[model.ChunkRef]withdrawal
+	// choosable counts the lines of each request that Config.Deleted would decide, by tenant:id.
+	choosable map[string]int
 }
 
 func isProcessed(f *deletes.Filter) bool { return f.Part.State == deletes.Processed }
@@ -71,6 +73,7 @@ func (r *run) readChunks(ctx context.Context, days fsck.Days) (*chunkPlan, error
 		actions:       map[model.ChunkRef]Action{},
 		matches:       map[verdict]Matches{},
 		stale:         map[model.ChunkRef]withdrawal{},
+		choosable:     map[string]int{},
 	}
 	uploader := uploaderOf(r.From.Bucket)
 	with := func(n naming, files []*fsck.File) naming {
@@ -163,10 +166,27 @@ func (p *chunkPlan) planSource(ctx context.Context) error {
 	progress, end := p.Begin("looking for deleted lines")
 	defer end()
 	progress.Add(len(concerned), 0)
-	return fsck.InParallel(ctx, p.Parallel, concerned, func(ctx context.Context, name schema.ChunkName) error {
+	err := fsck.InParallel(ctx, p.Parallel, concerned, func(ctx context.Context, name schema.ChunkName) error {
 		defer progress.Add(0, 1)
 		return p.planSourceChunk(ctx, name, filters[name.Key()])
 	})
+	if err == nil && p.matches[askOperator].Lines > 0 {
+		return p.refusal()
+	}
+	return err
+}
+
+// refusal lists all requests that the operator's choice would decide, so that an erasure among them is not overlooked.
+func (p *chunkPlan) refusal() error {
+	var list []string
+	for _, request := range p.To.Requests.Requests("") {
+		if key := request.Tenant + ":" + request.ID; p.choosable[key] > 0 {
+			list = append(list, fmt.Sprintf("  %s matches %d: %s\n", key, p.choosable[key], request.Query))
+		}
+	}
+	slices.Sort(list)
+	return fmt.Errorf("the new store has carried out delete requests that match lines which the old store keeps:\n%s"+
+		"Such a request may only have cleared a trial, so %w", strings.Join(list, ""), ErrUnknownPast)
 }
 
 func (r *run) verdictOn(f *deletes.Filter) verdict {
@@ -212,12 +232,12 @@ func (p *chunkPlan) planSourceChunk(ctx context.Context, name schema.ChunkName, 
 	defer p.mu.Unlock()
 	for f, n := range matched {
 		v := p.verdictOn(f)
-		if action == Refuse && v == askOperator {
-			return fmt.Errorf("the new store has carried out delete request %s of tenant %s (%s), which matches lines "+
-				"of chunk %s. The old store does not have that request, which may only have cleared a trial, so %w",
-				f.Part.ID, f.Part.Tenant, f.Part.Query, name.Key(), ErrUnknownPast)
-		}
 		p.matches[v] = p.matches[v].with(n, requestKey(f))
+	}
+	for i, n := range lines.Counts {
+		if f := filters[i]; isProcessed(f) && !p.history.isShared[f.Part.Name()] {
+			p.choosable[requestKey(f)] += n
+		}
 	}
 	p.actions[name.ChunkRef] = action
 	if !facts.isThere {

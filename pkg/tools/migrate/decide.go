@@ -84,15 +84,22 @@ type partFacts struct {
 	recorded    verdict
 	wasSkipped  bool
 	isProcessed bool
-	// isInSource is set if the source has the same request.
+	// isInSource is set if the source has the same request, and hasTwin if it has an equal one under any ID.
 	isInSource bool
+	hasTwin    bool
 	choice     Choice
+}
+
+// isShared reports whether both stores want the source's lines gone. A twin does not change the verdict on a request
+// that is known to be meant for other lines.
+func (f partFacts) isShared() bool {
+	return f.isInSource || (f.hasTwin && f.past != firstRun && f.recorded != copyLines)
 }
 
 func decidePart(f partFacts) verdict {
 	isSkipChosen := f.choice == SkipDeleted || (f.wasSkipped && f.choice == NoChoice)
 	switch {
-	case f.isInSource:
+	case f.isShared():
 		return skipLines // Both stores want the lines gone, whatever the choice is.
 	case f.isProcessed && f.choice == CopyDeleted:
 		return copyLines

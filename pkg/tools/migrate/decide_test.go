@@ -43,6 +43,8 @@ func TestDecidePart(t *testing.T) {
 		"an open question":   {partFacts{past: recordedRun, recorded: askOperator}, askOperator, warnOperator},
 		"pending at first":   {partFacts{past: recordedRun, recorded: warnOperator}, askOperator, warnOperator},
 		"the source has it":  {partFacts{past: unknownPast, isInSource: true}, skipLines, skipLines},
+		"a twin":             {partFacts{past: recordedRun, hasTwin: true}, skipLines, skipLines},
+		"a twin at first":    {partFacts{past: firstRun, hasTwin: true}, copyLines, warnOperator},
 		"the choice to copy": {partFacts{past: ownSnapshot, choice: CopyDeleted}, copyLines, skipLines},
 		"no choice for both": {partFacts{isInSource: true, choice: CopyDeleted}, skipLines, skipLines},
 		"the choice to skip": {partFacts{past: firstRun, choice: SkipDeleted}, skipLines, warnOperator},

@@ -56,6 +56,8 @@ type history struct {
 	now      source
 	// isOwnSnapshot is set if the verdicts follow from the IDs, and need no record.
 	isOwnSnapshot bool
+	// isShared has partFacts.isShared by the names of the parts.
+	isShared map[string]bool
 }
 
 // migratedFiles is a part of the name of each index file that a migration uploads.
@@ -76,19 +78,23 @@ func (r *run) readHistory(ctx context.Context) error {
 	}
 	h, past := &r.history, decidePast(facts)
 	h.isOwnSnapshot, h.now.Verdicts = facts.isOwnSnapshot, map[string]verdict{}
+	h.isShared = map[string]bool{}
 	for _, tenant := range tenantsOf(r.To) {
+		ofSource := r.From.Requests.Requests(tenant)
 		for _, f := range r.partsOfDestination(tenant) {
-			v := decidePart(partFacts{
+			part := partFacts{
 				past:        past,
 				recorded:    h.recorded.Verdicts[f.Part.Name()],
 				wasSkipped:  slices.Contains(h.recorded.Skipped, f.Part.Name()),
 				isProcessed: isProcessed(f),
 				isInSource:  r.inSource(f),
+				hasTwin:     hasTwin(ofSource, f),
 				choice:      r.Deleted,
-			})
-			if v != skipLines {
+			}
+			h.isShared[f.Part.Name()] = part.isShared()
+			if v := decidePart(part); v != skipLines {
 				h.now.Verdicts[f.Part.Name()] = v
-			} else if !r.inSource(f) {
+			} else if !part.isShared() || part.wasSkipped {
 				h.now.Skipped = append(h.now.Skipped, f.Part.Name())
 			}
 		}

@@ -24,6 +24,18 @@ func TestRecordOfVersion1(t *testing.T) {
 	require.Equal(t, string(golden), string(written)+"\n")
 }
 
+// TestRecordWithSkippedParts reads and writes the field that release 0.12.0 does not have.
+func TestRecordWithSkippedParts(t *testing.T) {
+	golden, err := os.ReadFile("testdata/migrations-v1-skipped.json")
+	require.NoError(t, err)
+	var r record
+	require.NoError(t, json.Unmarshal(golden, &r))
+	require.Equal(t, []string{"fake:567a509c", "fake:567a509c:1"}, r.Sources[0].Skipped)
+	written, err := json.Marshal(r)
+	require.NoError(t, err)
+	require.Equal(t, string(golden), string(written)+"\n")
+}
+
 func TestSourcesAreKnownByIDsBeforePlaces(t *testing.T) {
 	s := source{Place: "here", Store: "A"}
 	require.True(t, s.is(source{Place: "moved", Store: "A"}))

@@ -123,6 +123,14 @@ func (r *run) inSource(f *deletes.Filter) bool {
 	return ok
 }
 
+// hasTwin reports whether a pending request has the query of a filter, and covers its time. A processed request does
+// not count, because the lines that it still matches were pushed after it.
+func hasTwin(requests []deletes.Request, f *deletes.Filter) bool {
+	return slices.ContainsFunc(requests, func(r deletes.Request) bool {
+		return r.Query == f.Part.Query && r.First <= f.First && f.Last <= r.Last && r.Status() != deletes.Processed
+	})
+}
+
 // inDestination reports whether the destination has the request of a filter.
 func (r *run) inDestination(f *deletes.Filter) bool {
 	sameID := func(request deletes.Request) bool { return request.ID == f.Part.ID }
