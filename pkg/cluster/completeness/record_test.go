@@ -61,3 +61,14 @@ func TestRecordWithAnUnfinishedStop(t *testing.T) {
 	require.Equal(t, []process{{ID: r.ID, Incarnation: r.Incarnation}}, r.Unfinished)
 	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
 }
+
+// TestRecordWithABoundedGap reads and writes the fields that release 0.12.0 does not have.
+func TestRecordWithABoundedGap(t *testing.T) {
+	golden, err := os.ReadFile("testdata/record-1-until.json")
+	require.NoError(t, err)
+	r, err := parseRecord(goldenKey, golden)
+	require.NoError(t, err)
+	require.EqualValues(t, 600000, r.AheadMillis)
+	require.EqualValues(t, 1798445400000, r.Unfinished[0].UntilMillis)
+	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
+}
