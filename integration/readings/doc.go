@@ -29,7 +29,7 @@
 //	request    the HTTP request, with the fields that have it
 //	searchable the parts of that request that a search can ask for
 //	duration   the duration, with seconds only if its unit is known
-//	compared   the value that a search such as duration>1s compares
+//	compared   the value that a search finds under the name duration
 //	trace      the ID that Trace follows
 //	row        the row of logstore search in a terminal, without its time
 //	alert      what an alert quotes of the entry

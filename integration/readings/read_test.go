@@ -78,7 +78,7 @@ func (st *store) readMeanings(t *testing.T, s *section, foundAsError map[*entry]
 	entries := st.query(t, fmt.Sprintf("{service_name=%q}", s.service))
 	require.Len(t, entries, len(s.entries), s.service)
 	compared := map[string]string{}
-	for _, stored := range st.query(t, fmt.Sprintf("{service_name=%q} | label_format %s=`{{field \"duration\"}}`",
+	for _, stored := range st.query(t, fmt.Sprintf("{service_name=%q} | label_format %s=`{{value \"duration\"}}`",
 		s.service, comparedLabel)) {
 		compared[stored.timestamp] = stored.members.Parsed[comparedLabel]
 	}

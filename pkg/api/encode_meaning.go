@@ -3,7 +3,9 @@ package api
 import (
 	"cmp"
 	"encoding/json"
+	"math"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -54,7 +56,7 @@ type namedID struct {
 
 func meaningOf(stream labels.Labels, en *engine.LogEntry) *entryMeaning {
 	e := meaning.Read(en.Line, en.Metadata)
-	m := &entryMeaning{MessageField: e.Message.Name, SameError: e.SameError(), Attributes: e.Attributes()}
+	m := &entryMeaning{MessageField: e.Message.Name, SameError: e.SameError(), Attributes: e.Attributes(stream)}
 	if e.Message.Name != "" {
 		m.Message = e.Message.Value
 	}
@@ -81,10 +83,13 @@ func meaningOf(stream labels.Labels, en *engine.LogEntry) *entryMeaning {
 
 	// A query may have parsed fields that its line_format has then removed from the line.
 	parsed, labelled := meaning.Read("", en.Parsed), meaning.Read("", stream)
-	d := cmp.Or(e.Duration(), parsed.Duration())
+	d := e.Duration(stream)
+	if d.Value == "" {
+		d = parsed.Duration(stream)
+	}
 	m.Duration.Field, m.Duration.Value = d.Name, d.Value
-	if d.HasUnit {
-		m.Duration.Seconds = new(d.Length.Seconds())
+	if seconds := d.In(time.Second); d.HasUnit() && !math.IsInf(seconds, 0) {
+		m.Duration.Seconds = &seconds
 	}
 	request := cmp.Or(e.RequestID(), parsed.RequestID(), labelled.RequestID())
 	id := cmp.Or(e.Trace(), parsed.Trace(), labelled.Trace(), request)

@@ -8,9 +8,9 @@ import (
 
 // widerNames says what a drop rule matches under the names that stand for more than one field.
 var widerNames = map[string]string{
-	"duration": "duration matches the field of that name, where a bare number counts as milliseconds, and the " +
-		"duration of an HTTP request if it has a unit; a line is kept if its duration is only inferred from " +
-		"another field's name or from a phrase",
+	"duration": "duration matches the field of that name, where a bare number counts as milliseconds, the " +
+		"duration of an HTTP request if it has a unit, and one that duration_unit or duration_field states; " +
+		"a line is kept if its duration is only inferred from another field's name or from a phrase",
 	"route": "route matches the field of that name, and in other lines the route or path of any HTTP request",
 }
 

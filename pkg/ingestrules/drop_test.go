@@ -50,11 +50,18 @@ func TestDropKeepsInferredDurations(t *testing.T) {
 		for _, line := range []string{
 			`"GET /a HTTP/1.1" 200 15 rt=2.300`, `level=error elapsed=3ms`, `{"duration_ms":40}`, `took=3s`,
 			`Completed 500 Internal Server Error in 12ms`, `{` + request + `,"latency":2.5}`,
+			`{` + request + `,"db_duration_ms":3}`, `{"level":"info","ts":1.5,"duration":2.5}`,
+			`{"time":"t","level":"ERROR","duration":5000000}`, `"GET /a HTTP/1.1" 500 15 elapsed_ms=3`,
 		} {
 			assert.Equal(t, line, stored(set, line), search)
 		}
 		assert.NotEmpty(t, stored(set, "failed", model.Pair{Name: "elapsed_ms", Value: "3"}), search)
 		assert.Empty(t, stored(set, "done", model.Pair{Name: "duration", Value: "3ms"}), search)
+
+		seconds := model.Pair{Name: "duration_unit", Value: "s"}
+		assert.Empty(t, stored(set, "latency=0.05", seconds), search)
+		assert.NotEmpty(t, stored(set, "duration=2", seconds), search)
+		assert.Empty(t, stored(set, "cost=3ms", model.Pair{Name: "duration_field", Value: "cost"}), search)
 	}
 
 	assert.Empty(t, stored(searching(t, Rule{Action: Drop}, "duration<1s OR ping"), "ping elapsed=3ms"))

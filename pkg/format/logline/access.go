@@ -203,6 +203,10 @@ func (a *Request) readDuration(b []byte, i int, seconds bool) {
 			field = bytes.Trim(field, `"(),[]`)
 		}
 		n := digitsAt(field, 0)
+		if at(field, n) == ',' {
+			field = withoutThousands(field, NextWord(b[i:]))
+			n = digitsAt(field, 0)
+		}
 		fraction := n > 0 && at(field, n) == '.' && isDigit(at(field, n+1))
 		if fraction {
 			n += 1 + digitsAt(field, n+1)
@@ -215,13 +219,15 @@ func (a *Request) readDuration(b []byte, i int, seconds bool) {
 				return
 			}
 		}
+		var bareUnit time.Duration
 		if n == len(field) {
 			next, _ := nextField(b, i)
 			if unit = unitOf(bytes.TrimRight(next, "),")); unit == 0 && fraction && seconds {
-				unit = time.Second
+				unit, bareUnit = time.Second, time.Second
 			}
 		}
 		if n > 0 && unit != 0 && a.setDuration(field[:n], unit) {
+			a.bareUnit = bareUnit
 			return
 		}
 	}
@@ -255,7 +261,7 @@ func (a *Request) setDuration(decimal []byte, unit time.Duration) bool {
 	if n == 0 || n > 9 {
 		return false
 	}
-	a.Duration, a.HasDuration = time.Duration(number(decimal[:n]))*unit, true
+	a.Duration, a.HasDuration, a.bareUnit = time.Duration(number(decimal[:n]))*unit, true, unit
 	for n++; isDigit(at(decimal, n)); n++ {
 		unit /= 10
 		a.Duration += time.Duration(decimal[n]-'0') * unit

@@ -9,7 +9,7 @@
 //	does it report a crash?        IsCrash, ReportLineOf
 //	is it a part of a trace?       IsFrame, IsCause
 //	which request has the line?    Reader.Request, RequestFields
-//	how long did its work take?    Latency
+//	how long did its work take?    Reader.Latency
 //	what does a name measure?      IsLatencyName, UnitOfName, BytesOfName
 //
 // # Headers

@@ -57,8 +57,7 @@ type Field struct {
 	Aside bool
 	// Colon is set for name:value, which may just as well be an address or a place in a file.
 	Colon bool
-	// Inferred is set for a duration that Lookup has found under another name or in a phrase, outside of a request,
-	// and for a route that is no field of that name.
+	// Inferred is set for a duration that Lookup has found in a phrase, and for a route that is no field of that name.
 	Inferred bool
 }
 
@@ -78,6 +77,11 @@ type Reader struct {
 	part    []byte
 	outer   bool
 	stopped bool
+
+	// These hold the results of Latency.
+	ofLine     candidates
+	ofMetadata candidates
+	own        fieldName
 }
 
 // Fields calls yield with each field of a line until yield returns false. The order is that of the line, except that

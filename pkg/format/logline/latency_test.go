@@ -3,6 +3,7 @@ package logline
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -13,12 +14,8 @@ func TestEachLatencyNameIsLookedUp(t *testing.T) {
 	for _, name := range append(names, latencyPhrases...) {
 		for _, spelled := range []string{name, strings.ToUpper(name[:1]) + name[1:]} {
 			line := []byte(`{"` + spelled + `":"2s"}`)
-			found := false
-			new(Reader).Lookup(line, "duration", func(*Field) bool {
-				found = true
-				return false
-			})
-			require.True(t, found, "%s", line)
+			l := new(Reader).LineLatency(line, Statement{})
+			require.True(t, l.HasLength(), "%s", line)
 		}
 	}
 }
@@ -35,14 +32,19 @@ func FuzzDuration(f *testing.F) {
 			require.NotEmpty(t, field.Value)
 			return true
 		})
+		for _, s := range []Statement{{}, {Unit: time.Second}, {Field: "a.b"}} {
+			l := new(Reader).LineLatency(line, s)
+			require.Equal(t, l.Exists(), len(l.AppendText(nil)) > 0)
+		}
 	})
 }
 
 func TestBestOfSeveralDurations(t *testing.T) {
-	var l Latency
+	pairs := ""
 	for _, name := range []string{"request_duration", "response_duration", "duration", "db_duration"} {
 		isBest := name == "request_duration" || name == "duration"
-		require.Equal(t, isBest, l.Add([]byte(name), []byte("7"), false), name)
+		pairs += name + "=7 "
+		require.Equal(t, isBest, string(new(Reader).LineLatency([]byte(pairs), Statement{}).Field) == name, name)
 	}
 
 	// Rules that unwrap the duration of a request keep their samples beside a bare number.

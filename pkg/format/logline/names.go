@@ -67,6 +67,12 @@ func BytesOfName(name []byte) float64 {
 	return size
 }
 
+// IsUnit reports whether a word is a unit of time or of size.
+func IsUnit(word string) bool {
+	_, err := bytesize.ParseFloat("1" + word)
+	return unitOf([]byte(word)) != 0 || word == "min" || (err == nil && hasEnding([]byte(word), "b"))
+}
+
 // IsLatencyName reports whether the name of a field says how long some work took.
 func IsLatencyName(name []byte) bool {
 	for word := range NameWords(name) {

@@ -27,8 +27,8 @@ type Request struct {
 	// InText is set if the parts have no names of their own in the line.
 	InText bool
 
-	// latency is the best duration among the fields, with or without a unit.
-	latency Latency
+	// bareUnit is the unit that the format gives a duration in the text, or 0 if the unit is written.
+	bareUnit time.Duration
 	// route is the value of RouteAttribute.
 	route []byte
 }
@@ -78,7 +78,7 @@ func (a *Request) Append(dst []byte, p Part) []byte {
 	case p == Duration && a.HasDuration:
 		return appendSeconds(dst, a.Duration)
 	case p == Route && a.route == nil && isTarget(a.Path):
-		return AppendRoute(dst, a.Path)
+		return AppendRoute(dst, withoutHost(a.Path))
 	}
 
 	if text := a.text(p); text != nil && string(*text) != "-" {
@@ -116,7 +116,10 @@ func (a *Request) text(p Part) *[]byte {
 // the text, in fields with the usual names, or in the text of the line's message field.
 //
 // The parts after last are left out, which saves time.
-func (r *Reader) Request(line []byte, last Part) (Request, bool) {
+func (r *Reader) Request(line []byte, last Part) (Request, bool) { return r.request(line, last, last) }
+
+// request is Request with another last part for a request in fields.
+func (r *Reader) request(line []byte, last, lastOfFields Part) (Request, bool) {
 	if bytes.IndexByte(line, '/') < 0 || !HasMethod(line) {
 		return Request{}, false
 	}
@@ -130,7 +133,7 @@ func (r *Reader) Request(line []byte, last Part) (Request, bool) {
 		}
 	}
 
-	fields := RequestFields{Last: last}
+	fields := RequestFields{Last: lastOfFields}
 	var message []byte
 	r.Fields(line, func(f *Field) bool {
 		if !f.InArray {

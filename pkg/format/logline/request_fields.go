@@ -54,6 +54,8 @@ type RequestFields struct {
 	found Request
 	// ranks has the rank of the name from which each part was taken.
 	ranks [Parts]nameRank
+	// timed is the field from which the duration was taken. Its texts are not valid.
+	timed candidate
 }
 
 // Add looks at one field, and returns the part that it holds. The request retains the value.
@@ -116,11 +118,8 @@ func (r *RequestFields) addDetail(name, value []byte) Part {
 	if r.Last == Route {
 		return NoPart
 	}
-	if r.Last >= Duration {
-		isBest := a.latency.Add(name, value, false)
-		if a.Duration, a.HasDuration = a.latency.known, a.latency.knownRank != 0; isBest {
-			return Duration
-		}
+	if r.Last >= Duration && r.addDuration(name, value) {
+		return Duration
 	}
 
 	for p := Client; p <= r.Last && p < Route; p++ {
@@ -132,6 +131,18 @@ func (r *RequestFields) addDetail(name, value []byte) Part {
 	return NoPart
 }
 
+// addDuration reports whether a field is named like a duration. Only one with a written unit is a part of the request.
+func (r *RequestFields) addDuration(name, value []byte) bool {
+	var c candidate
+	if !c.read(name, value) {
+		return false
+	}
+	if a := &r.found; c.HasUnit() && (!a.HasDuration || c.outranks(&r.timed)) {
+		a.Duration, a.HasDuration, r.timed = c.length(), true, c
+	}
+	return true
+}
+
 // settled reports whether further fields would change nothing.
 func (r *RequestFields) settled() bool {
 	pathIsKnown := r.ranks[Path] == exactName || (r.Last < Path && r.found.Path != nil)
@@ -141,12 +152,12 @@ func (r *RequestFields) settled() bool {
 // Partial returns the parts that were found, even if they make no request.
 func (r *RequestFields) Partial() Request { return r.found }
 
-// AppendValue appends the value that searches find under the name of the last part. A duration needs no request,
-// and neither does a route that is written as such.
+// AppendValue appends the value that searches find under the name of the last part. A route that is written as such
+// needs no request.
 func (r *RequestFields) AppendValue(dst []byte) []byte {
-	a, ok := r.Request()
-	if r.Last == Duration {
-		return r.found.latency.AppendValue(dst, ok)
+	a, _ := r.Request()
+	if r.Last == Duration && a.HasDuration {
+		return append(a.Append(dst, Duration), 's')
 	}
 	a.route = r.found.route
 	return a.Append(dst, r.Last)

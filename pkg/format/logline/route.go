@@ -3,7 +3,6 @@ package logline
 import (
 	"bytes"
 	"regexp"
-	"strings"
 	"unicode/utf8"
 )
 
@@ -24,8 +23,19 @@ var apiVersion = regexp.MustCompile(`^v\d\d?(\.\d\d?|(alpha|beta)\d?)?$`)
 // MayComeFromPath reports whether a route that begins with a text may be made of a path. Any other route is the value
 // of a field whose name ends in "route".
 func MayComeFromPath(prefix string) bool {
-	const scheme = "http"
-	return strings.HasPrefix(prefix, "/") || strings.HasPrefix(scheme, prefix[:min(len(prefix), len(scheme))])
+	return prefix == "" || prefix[0] == '/'
+}
+
+// withoutHost returns the path of a target. Proxies log the whole URL of an HTTP/2 request.
+func withoutHost(target []byte) []byte {
+	if at(target, 0) == '/' {
+		return target
+	}
+	_, rest, _ := bytes.Cut(target, []byte("://"))
+	if i := bytes.IndexByte(rest, '/'); i >= 0 {
+		return rest[i:]
+	}
+	return []byte{'/'}
 }
 
 // AppendRoute appends a path with wildcards for its IDs: the segments with a digit, except for versions such as v1, and

@@ -199,7 +199,7 @@ func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, s
 	refused := func(k int) bool {
 		// Decimals take as long to decode without their entries as with them, and their bounds have had their say.
 		cheap := !column.IsDecimals(s.Columns[k].Data)
-		if !cheap || !c.Folds(k, nil) || !c.Needs(k, stream) || !scratch.OpenValues(s.Columns[k]) {
+		if !cheap || !c.Folds(k, stream, nil) || !c.Needs(k, stream) || !scratch.OpenValues(s.Columns[k]) {
 			return false
 		}
 		for i := range len(scratch.Values) + 1 {
@@ -208,7 +208,7 @@ func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, s
 			}
 		}
 		metadata, ok := s.Described.Columns(nil, func(name string) bool { return c.wantsMetadata(s.Described, name) })
-		return s.Described.MetaBytes == 0 || (ok && c.Folds(k, metadata))
+		return s.Described.MetaBytes == 0 || (ok && c.Folds(k, stream, metadata))
 	}
 	for k := range s.Columns {
 		if refused(k) {

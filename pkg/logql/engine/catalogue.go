@@ -15,6 +15,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/blockplan"
@@ -334,7 +335,7 @@ func (c *cataloguer) addBlock(slot *cpupool.Slot, st *stream, s *blockplan.Step,
 
 // keyOf returns false for an entry of a block's catalogue that is no field of the streams.
 func (c *cataloguer) keyOf(st *stream, f *skipindex.Field) (catalogueKey, bool) {
-	if c.numbersBy != "" && !f.Kind.IsNumber() {
+	if c.numbersBy != "" && !f.Kind.IsNumber() && !logline.NamesStatement(f.Name) {
 		return catalogueKey{}, false
 	}
 	listed := f.Kind != skipindex.NoKind && f.Kind != skipindex.Object

@@ -57,6 +57,7 @@ func (f *columnFilter) kept(st *stream, a *blockplan.Step) (kept entrySet, ok bo
 	}
 	b := f.bound.get(st, func() *binding { return &binding{stream: st} })
 	r := &f.w.columns
+	r.stream = st.labels
 	kept = make(entrySet, (a.Described.Entries+63)/64)
 	if f.w.refusesAll(st, a) {
 		return kept, f.w.slot.Err() == nil

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/blockplan"
@@ -22,7 +24,8 @@ import (
 type columnReader struct {
 	times   skipindex.Times
 	lengths []uint64
-	// metadata and fields are the columns of the current block.
+	// stream is that of the current block, and metadata and fields are the block's columns.
+	stream   labels.Labels
 	metadata []column.Column
 	fields   []columns.Column
 	// numbers has the combination of each entry. outcomes are found by table if there are few combinations, else by
@@ -75,6 +78,7 @@ const maxTable = 1 << 14
 // addColumns adds a block by its columns. It reports false, having added nothing, if these cannot be decoded.
 func (w *worker) addColumns(ctx context.Context, b *binding, s *blockplan.Step) (bool, error) {
 	described, r := s.Described, &w.columns
+	r.stream = b.stream.labels
 	j := w.buckets.index(s.First)
 	one := j == w.buckets.index(s.Last)
 	if one && !w.buckets.wanted(j) {
@@ -248,7 +252,7 @@ func (r *columnReader) addClasses(c *column.Column, count int) float64 {
 }
 
 // folds reports whether a column is folded in the current block.
-func (w *worker) folds(k int) bool { return w.fields.Folds(k, w.columns.metadata) }
+func (w *worker) folds(k int) bool { return w.fields.Folds(k, w.columns.stream, w.columns.metadata) }
 
 // classify fills in the classes of a folded column, and the samples if it is unwrapped. It returns how many classes there
 // are.

@@ -106,6 +106,7 @@ func (r MetricRequest) With(q Query) Request {
 type CatalogueRequest struct {
 	Query
 	// NumbersBy, if it is set, restricts the catalogue to numbers, and lists them for each value of this stream label.
+	// The names by which entries state their duration are listed, too.
 	NumbersBy string
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/syntax"
@@ -198,11 +199,17 @@ func (c *Columnar) foldable(i int) bool {
 	return true
 }
 
-// Folds reports whether column i is folded in a block with these columns of metadata.
-func (c *Columnar) Folds(i int, metadata []column.Column) bool {
+// Folds reports whether column i is folded in a block of a stream with these columns of metadata.
+func (c *Columnar) Folds(i int, stream labels.Labels, metadata []column.Column) bool {
 	spec := &c.Columns[i]
 	if spec.answer != nil {
 		t := spec.answer.foldedTerm()
+		if t != nil && t.IsDuration() {
+			// The names of a statement are among those of durations.
+			mayOverride := func(m column.Column) bool { return logline.IsLatencyName(raw(m.Name)) }
+			isStated := logline.StatementOf(stream, nil) != logline.Statement{}
+			return !isStated && !slices.ContainsFunc(metadata, mayOverride)
+		}
 		return t != nil && !slices.ContainsFunc(metadata, func(m column.Column) bool {
 			return mayHold(nil, m.Name, &t.Name)
 		})

@@ -44,7 +44,7 @@ func (e *entryReader) elements(p model.Pair, key string, yield func(fieldValue) 
 // metadataValues is entryReader.values for the metadata. The whole text of an array is its first value.
 func (e *entryReader) metadataValues(name *searchexpr.Name, yield func(fieldValue) bool) (found bool) {
 	own := model.Pair{Name: name.Label, Value: metadataValue(e.s.meta, name.Label)}
-	if own.Value == "" && name.Key != name.Label && e.s.stream.Has(name.Key) {
+	if own.Value == "" && name.Key != name.Label && name.IsHiddenIn(e.s.stream) {
 		own = model.Pair{Name: name.Key, Value: metadataValue(e.s.meta, name.Key)}
 	}
 	if own.Value != "" {

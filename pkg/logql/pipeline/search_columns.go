@@ -31,6 +31,8 @@ const (
 	isExempt
 	outlineOfLine
 	partOfRequest
+	// latencyOfLine is the kind of durationQuestion.
+	latencyOfLine
 )
 
 // unread stands for a value that only the line can tell, such as several values. A real value with this text just has
@@ -44,9 +46,17 @@ func valueQuestion(key string, inText bool) question {
 	return question{structuredValue, key}
 }
 
-// questionsAbout returns what entryReader asks of a line to find the values of a name.
-func questionsAbout(name *searchexpr.Name, inText bool) []question {
-	out := []question{{kind: isExempt}, valueQuestion(name.Key, inText)}
+// question returns the question for the values that the term tests.
+func (t *term) question() question {
+	if t.IsDuration() {
+		return durationQuestion
+	}
+	return valueQuestion(t.Key, t.inText)
+}
+
+// questionsAbout returns what entryReader asks of a line to find the values of a name, given the main question.
+func questionsAbout(name *searchexpr.Name, values question) []question {
+	out := []question{{kind: isExempt}, values}
 	if name.Kind == searchexpr.Level || name.Kind == searchexpr.Severity ||
 		logline.PartNamed(name.Key) != logline.NoPart {
 		out = append(out, question{kind: outlineOfLine})
@@ -59,7 +69,7 @@ func (c *clause) questions() (out []question) {
 		if leaf.words != nil {
 			out = append(out, question{hasWords, leaf.words.name})
 		} else {
-			out = append(out, questionsAbout(&leaf.term.Name, leaf.term.inText)...)
+			out = append(out, questionsAbout(&leaf.term.Name, leaf.term.question())...)
 		}
 	}
 	return out
@@ -76,11 +86,13 @@ type answer struct {
 	required bool
 	// extracted is set if a label is made of the column.
 	extracted bool
+	// readsUnit is set if the unit of a bare duration matters.
+	readsUnit bool
 }
 
 // searchSource is the source of all answers in the cache of columns. Its own number changes when a line gets another
 // answer, but keeps its outline.
-const searchSource = "search 3 " + outlineVersion
+const searchSource = "search 4 " + outlineVersion
 
 // answerTo returns the column of a question, and adds it if it is new.
 func (c *Columnar) answerTo(q question) *answer {
@@ -118,7 +130,8 @@ func (c *Columnar) addSearches() {
 			c.answerTo(question{hasWords, leaf.words.name}).words = leaf.words
 			continue
 		}
-		a := c.answerTo(valueQuestion(t.Key, t.inText))
+		a := c.answerTo(t.question())
+		a.readsUnit = a.readsUnit || (t.IsDuration() && t.readsUnit())
 		a.terms = append(a.terms, t)
 		a.required = slices.Contains(all.children, leaf) && leaf.needsOwnValue()
 		c.readsLevel = c.readsLevel || t.aboutLevel()
@@ -143,8 +156,12 @@ func (c *Columnar) addExtract(st *syntax.Extract) {
 		c.readsStatus = true
 	case st.Request:
 		asked = []question{{partOfRequest, st.Name}}
+	case extractsDuration(st, &name):
+		asked = questionsAbout(&name, durationQuestion)
+		a := c.answerTo(durationQuestion)
+		a.readsUnit = a.readsUnit || st.ReadsUnit()
 	case name.Kind == searchexpr.Field, name.Kind == searchexpr.Severity:
-		asked = questionsAbout(&name, true)
+		asked = questionsAbout(&name, valueQuestion(name.Key, true))
 	default:
 		asked = []question{{kind: isExempt}} // The stream has the value, but a Columnar needs a column.
 	}
@@ -196,6 +213,10 @@ func (a *answer) classOf(cpu *cpupool.Slot, col *columns.Column, k int) Class {
 		return NoValue
 	case col.Values[k-1] == unread || !t.part.HiddenBy(raw(col.Values[k-1])):
 		return Odd
+	case t.IsDuration():
+		if l := latencyIn(col.Values[k-1]); t.acceptsDuration(cpu, &l) {
+			return Accepted
+		}
 	case t.accepts(cpu, fieldValue{text: col.Values[k-1]}):
 		return Accepted
 	}
@@ -214,18 +235,23 @@ func (e *entryReader) column(q question) ColumnValue {
 
 func (e *entryReader) outline() outline { return outline(e.column(question{kind: outlineOfLine}).Text) }
 
+// isExempt reports whether the columns of a skip index do not hold for the entry.
+func (e *entryReader) isExempt() bool {
+	exempt := e.column(question{kind: isExempt})
+	return exempt.Present && !outline(exempt.Text).isRegularLogfmt()
+}
+
 // columnValues is lineValues over columns. It follows logline.Reader.Lookup.
 func (e *entryReader) columnValues(key string, part logline.Part, inText bool, yield func(fieldValue) bool) truth {
 	o := e.outline()
 	isText := o.is(logline.Text)
 	own := e.column(valueQuestion(key, inText))
-	exempt := e.column(question{kind: isExempt})
 
 	switch {
 	case isText && !inText:
 		return no
 	case isText && part == logline.Status && o.status() != "":
-	case own.Text == unread || exempt.Present && !outline(exempt.Text).isRegularLogfmt():
+	case own.Text == unread || e.isExempt():
 		return maybe
 	case own.Present:
 		if !yield(fieldValue{text: own.Text, inText: isText}) || part.HiddenBy(raw(own.Text)) {
@@ -268,6 +294,9 @@ func (a *answer) appendValue(dst []byte, cpu *cpupool.Slot, e *entryReader) []by
 		}
 	case outlineOfLine:
 		dst = appendOutline(dst, &e.reader, e.line)
+	case latencyOfLine:
+		l := e.reader.LineLatency(e.line, logline.Statement{})
+		dst = appendLatency(dst, &l)
 	case partOfRequest:
 		part := logline.PartNamed(a.name)
 		request, _ := e.reader.Request(e.line, part)

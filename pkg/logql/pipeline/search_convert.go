@@ -11,6 +11,9 @@ import (
 
 // appendConverted appends what an extraction makes of the value of a field, which is not empty.
 func appendConverted(dst []byte, st *syntax.Extract, value string) []byte {
+	if st.Convert == syntax.ToValue {
+		return append(dst, value...)
+	}
 	q, isNumber := searchexpr.ParseQuantity(value)
 	switch {
 	case st.Convert == syntax.ToUnit && isNumber:
@@ -19,8 +22,17 @@ func appendConverted(dst []byte, st *syntax.Extract, value string) []byte {
 		return append(dst, searchexpr.NoNumber...)
 	case !isNumber:
 		return dst
+	case q.Unit == searchexpr.Plain && st.Args == nil:
+		return append(dst, value...)
+	}
+	return appendExtracted(dst, st, q.Base())
+}
+
+// appendExtracted appends what ToNumber or ToBucket make of a number.
+func appendExtracted(dst []byte, st *syntax.Extract, v float64) []byte {
+	switch {
 	case st.Convert == syntax.ToBucket:
-		i, isBound := slices.BinarySearch(st.Args, q.Base())
+		i, isBound := slices.BinarySearch(st.Args, v)
 		if !isBound {
 			i--
 		}
@@ -29,11 +41,9 @@ func appendConverted(dst []byte, st *syntax.Extract, value string) []byte {
 		}
 		return strconv.AppendFloat(dst, st.Args[i], 'f', -1, 64)
 	case st.Args != nil:
-		return strconv.AppendFloat(dst, roundDown(q.Base(), int(st.Args[0])), 'g', -1, 64)
-	case q.Unit == searchexpr.Plain:
-		return append(dst, value...)
+		v = roundDown(v, int(st.Args[0]))
 	}
-	return strconv.AppendFloat(dst, q.Base(), 'g', -1, 64)
+	return strconv.AppendFloat(dst, v, 'g', -1, 64)
 }
 
 // roundDown returns the greatest number of so many significant digits that does not exceed v. It works on the decimal

@@ -66,6 +66,9 @@ func (e *entryReader) holds(c *clause) truth {
 }
 
 func (e *entryReader) matches(t *term) truth {
+	if t.IsDuration() {
+		return e.matchesDuration(t)
+	}
 	ofLevel := no
 	if t.Kind == searchexpr.Level {
 		ofLevel = e.hasLevel(t)
@@ -75,10 +78,6 @@ func (e *entryReader) matches(t *term) truth {
 	}
 	if e.columns == nil && t.clue != nil && t.clue.filter != nil && !t.clue.filter.finds(e.s.cpu, e.line, e.s.meta) {
 		return no
-	}
-
-	if t.strict && t.part == logline.Duration && e.infersDuration(&t.Name) {
-		return maybe
 	}
 
 	accepted := false
@@ -96,19 +95,6 @@ func (e *entryReader) matches(t *term) truth {
 		return e.hasLevel(t)
 	}
 	return ofLevel
-}
-
-// infersDuration reports whether the entry's duration is neither its field of that name nor a part of its request.
-func (e *entryReader) infersDuration(name *searchexpr.Name) bool {
-	value, _ := e.firstValue(name, logline.Duration)
-	value = strings.Clone(value)
-	isOwn := value == metadataValue(e.s.meta, name.Label)
-	e.reader.Values(e.line, name.Key, func(f *logline.Field) bool {
-		isOwn = isOwn || value == string(f.Value)
-		return false
-	})
-	ofRequest, _ := e.requestPart(logline.Duration)
-	return !isOwn && value != ofRequest+"s"
 }
 
 // values calls yield with the values of the first place that has a name, and says whether there is such a place.
@@ -317,6 +303,9 @@ func extractStage(st *syntax.Extract, columns *Columnar) stage {
 			switch {
 			case st.Request:
 				value, known = e.requestPart(part)
+			case extractsDuration(st, &name):
+				converted, known = e.appendDuration(converted[:0], st, &name)
+				value = text(converted)
 			case st.Convert == syntax.ToValues:
 				converted, known = e.appendValues(converted[:0], &name, part)
 				value = text(converted)

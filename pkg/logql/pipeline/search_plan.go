@@ -224,6 +224,7 @@ func (t *term) within(stream labels.Labels) truth {
 	value := stream.Get(t.Label)
 
 	switch {
+	case t.IsDuration(): // Metadata may state another field or unit.
 	case accepts(value), t.Kind == searchexpr.Service && accepts(searchexpr.ServiceOf(stream)):
 		return yes
 	case t.Kind == searchexpr.StreamLabel, value != "" && t.Kind != searchexpr.Level && hiddenByLabel(&t.Name):

@@ -26,7 +26,7 @@ func (a *answer) parts() skipindex.Parts {
 	switch a.kind {
 	case hasWords:
 		return 0
-	case valueOfKey, structuredValue:
+	case valueOfKey, structuredValue, latencyOfLine:
 		return skipindex.FieldParts(Sanitize(a.name, true))
 	}
 	return skipindex.FieldCatalogue
@@ -60,14 +60,19 @@ func (c *Columnar) Stored(i int, b *skipindex.Block) (column []byte, ok bool) {
 	if a.lacksKey(b) {
 		return nil, true
 	}
-	return storedAnswer(b, a.question)
+	column, ok = storedAnswer(b, a.question)
+	if ok && a.readsUnit && mayShowUnit(b) {
+		return nil, false
+	}
+	return column, ok
 }
 
 // hasOwnValues reports whether a block has a column for each name that is also a part of a request.
 func (c *Columnar) hasOwnValues(b *skipindex.Block) bool {
 	_, _, ok := mainParser(b)
 	for i := 0; ok && i < len(c.Columns); i++ {
-		if a := c.Columns[i].answer; a != nil && a.kind == valueOfKey && logline.PartNamed(a.name) != logline.NoPart {
+		a := c.Columns[i].answer
+		if a != nil && (a.kind == valueOfKey || a.kind == latencyOfLine) && logline.PartNamed(a.name) != logline.NoPart {
 			column, _ := storedAnswer(b, a.question)
 			ok = column != nil
 		}
@@ -108,7 +113,7 @@ func storedAnswer(b *skipindex.Block, q question) (column []byte, ok bool) {
 		return nil, false
 	case parser == skipindex.JSON && mayBeInArray(b, label):
 		return nil, false
-	case q.name == logline.Duration.String() && mayHaveOtherDuration(b, parser):
+	case q.name == logline.Duration.String() && mayHaveOtherDuration(b, parser, q):
 		return nil, false
 	case f.Values == 0:
 		return nil, !requestsHave(b, logline.PartNamed(q.name))
@@ -126,13 +131,14 @@ func requestsHave(b *skipindex.Block, part logline.Part) bool {
 
 // mayHaveOtherDuration reports whether a line without a request may have its duration under another name. Lines with a
 // request are read anyway if they lack the field duration.
-func mayHaveOtherDuration(b *skipindex.Block, parser skipindex.Parser) (found bool) {
+func mayHaveOtherDuration(b *skipindex.Block, parser skipindex.Parser, q question) (found bool) {
 	if o := outlineOf(b); o.column != nil && !o.others {
 		return false
 	}
 	listed := b.EachField(func(f *skipindex.Field) {
 		isOther := f.Parser == parser && f.Name != logline.Duration.String()
-		found = found || isOther && logline.MayGiveLatency(raw(f.Name))
+		counts := logline.AnnouncesPhrase(raw(f.Name)) || (q == durationQuestion && logline.NamesWholeWork(raw(f.Name)))
+		found = found || isOther && counts
 	})
 	return found || !listed || b.Coverage(parser) != skipindex.Complete
 }
@@ -151,7 +157,7 @@ func valuesOfText(b *skipindex.Block, q question) (encoded []byte, ok bool) {
 	o := outlineOf(b)
 	isStatus := q.name == logline.Status.String()
 	switch {
-	case !o.text || q.kind == valueOfKey && (!isStatus || !o.requests):
+	case !o.text || q.kind != structuredValue && (!isStatus || !o.requests):
 		return nil, false
 	case o.json || o.logfmt || isStatus && o.others:
 		return column.AppendConstant(nil, unread, b.Entries), true

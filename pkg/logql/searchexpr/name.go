@@ -61,6 +61,12 @@ func NameOf(typed string) Name {
 	return name
 }
 
+// IsDuration reports whether the name stands for the duration of an entry, in whatever field that is.
+func (n *Name) IsDuration() bool { return n.Label == logline.Duration.String() }
+
+// IsHiddenIn reports whether a stream has a value of its own under the key, which hides metadata of that name.
+func (n *Name) IsHiddenIn(stream labels.Labels) bool { return n.Key == "service" || stream.Has(n.Key) }
+
 // Scale returns the units that the name gives its numbers.
 func (n *Name) Scale() Scale {
 	return Scale{Time: logline.UnitOfName([]byte(n.Key)), Bytes: logline.BytesOfName([]byte(n.Key))}

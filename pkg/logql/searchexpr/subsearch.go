@@ -26,6 +26,8 @@ const NeedsRange = "in(SEARCH | fields FIELD) takes its values from one time ran
 type Subsearch struct {
 	// Span is the part of the term that a list replaces: all but the name.
 	Span
+	// Name is the name before the list.
+	Name Name
 	// Negated is set for NOT IN.
 	Negated bool
 	// Anywhere is set for the name *, which looks for IDs in the whole entry.
@@ -114,7 +116,7 @@ func (p *parser) anywhere() *Node {
 }
 
 func (p *parser) subsearch(t *Term, negated bool) *Node {
-	sub := &Subsearch{Negated: negated, Anywhere: t.Label == ""}
+	sub := &Subsearch{Name: t.Name, Negated: negated, Anywhere: t.Label == ""}
 	p.pos++
 	sub.Selector = Span{p.pos, p.pos + len(LeadingSelector.FindString(p.Text[p.pos:]))}
 	p.pos = sub.Selector.To

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -54,6 +55,8 @@ type Extract struct {
 	// Convert, unless it is empty, says what the label gets in place of the value. Args are its arguments.
 	Convert string
 	Args    []float64
+	// In, unless it is 0, is the unit to which ToNumber and ToBucket convert the duration of the entry.
+	In time.Duration
 }
 
 // The conversions of an Extract, by the names of their functions.
@@ -66,7 +69,19 @@ const (
 	ToBucket = "bucket"
 	// ToValues gives all values of the name, each in quotes and after a space.
 	ToValues = "values"
+	// ToValue gives the first of these values as it is. Without a conversion, the name duration stands for no field of
+	// another name.
+	ToValue = "value"
+	// ToTimeUnit is for the name duration. It gives the symbol of the unit of a bare number whose entry states no unit,
+	// AnyUnit for a bare 0, "s" for any other duration, or searchexpr.NoNumber.
+	ToTimeUnit = "timeunit"
 )
+
+// AnyUnit is a result of ToTimeUnit.
+const AnyUnit = "any"
+
+// ReadsUnit reports whether the result depends on the unit of a bare duration.
+func (s *Extract) ReadsUnit() bool { return s.In != 0 || s.Convert == ToTimeUnit }
 
 // MaxDigits is the number of significant digits that every float keeps.
 const MaxDigits = 15
@@ -84,6 +99,9 @@ func (s *Extract) String() string {
 		function = "request"
 	}
 	call := []string{function, strconv.Quote(s.Name)}
+	if s.In != 0 {
+		call = append(call, strconv.Quote(logline.SymbolOf(s.In)))
+	}
 	for _, arg := range s.Args {
 		call = append(call, strconv.FormatFloat(arg, 'g', -1, 64))
 	}
@@ -145,8 +163,8 @@ func regexpsOf(search *searchexpr.Search) (out []string) {
 	return out
 }
 
-var extractTemplate = regexp.MustCompile(
-	`^\{\{\s*(field|request|number|unit|bucket|values)\s+("(?:[^"\\]|\\.)+")((?:\s+[-+\d.e]+)*)\s*\}\}$`)
+var extractTemplate = regexp.MustCompile(`^\{\{\s*(field|request|number|unit|timeunit|bucket|values?)` +
+	`\s+("(?:[^"\\]|\\.)+")(?:\s+"([^"]+)")?((?:\s+[-+\d.e]+)*)\s*\}\}$`)
 
 // asExtract returns the Extract that a label_format stands for, or else the label_format.
 func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
@@ -172,7 +190,15 @@ func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
 		if m[1] != "field" && !request {
 			extract.Convert = m[1]
 		}
-		if !extract.setArgs(strings.Fields(m[3])) {
+		extract.In = logline.UnitOfSymbol(m[3])
+		takesUnit := extract.Convert == ToNumber || extract.Convert == ToBucket
+		if m[3] != "" && (extract.In == 0 || !takesUnit) {
+			return nil, p.fail(at, "invalid unit "+clip(m[3])+" in "+m[1], "number and bucket take ns, us, ms or s")
+		}
+		if extract.ReadsUnit() && name != logline.Duration.String() {
+			return nil, p.fail(at, "cannot find the unit of "+clip(m[2]), `only the name "duration" has one`)
+		}
+		if !extract.setArgs(strings.Fields(m[4])) {
 			return nil, p.fail(at, "invalid arguments of "+m[1],
 				"after the name, number may have 1 to 15 as its digits, and bucket needs ascending bounds")
 		}

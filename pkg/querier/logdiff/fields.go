@@ -103,7 +103,9 @@ func (t *table) addFields(s *service, e *entry, p *pattern, message string) {
 	}
 	t.addHeader(s, e)
 	t.addTrace(s, e)
-	if t.addRequest(s, e) || strings.HasPrefix(message, "{") {
+	isRequest := t.addRequest(s, e)
+	s.addUnit(e)
+	if isRequest || strings.HasPrefix(message, "{") {
 		return
 	}
 	for i := range namedValues {

@@ -10,6 +10,7 @@ import (
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/logline/meaning"
 )
 
 // The units of numbers that are written with one.
@@ -34,6 +35,9 @@ type numbers struct {
 	// unit is set if the values are written with a unit. texts counts the values that are no numbers.
 	unit  string
 	texts int
+	// timeUnit is the unit of bare numbers that are the durations of their entries, and unitSource its source.
+	timeUnit   time.Duration
+	unitSource logline.UnitSource
 }
 
 // sample is a number and the index of its line.
@@ -131,8 +135,8 @@ func (t *table) fieldRow(s *service, f *field) *Row {
 		return nil
 	}
 	r.Name = f.name
-	r.Unit = cmp.Or(f.unit, unitOfName(f.name, r.Now))
-	if f.part() == logline.Duration {
+	r.Unit = cmp.Or(f.unit, logline.SymbolOf(f.timeUnit), unitOfName(f.name, r.Now))
+	if r.Unit == "" && f.part() == logline.Duration {
 		r.Unit = unitSeconds
 	}
 	r.setNumberQueries(s, withStage(t.selected(s), f.extraction()), f.name, f.unit)
@@ -144,14 +148,30 @@ func unitOfName(name string, number float64) string {
 	if name == "bytes" || strings.HasSuffix(name, "_bytes") {
 		return unitBytes
 	}
-	return timeUnitNames[logline.UnitOf([]byte(name), number)]
+	return logline.SymbolOf(logline.UnitOf([]byte(name), number))
 }
 
-var timeUnitNames = map[time.Duration]string{
-	time.Second:      unitSeconds,
-	time.Millisecond: "ms",
-	time.Microsecond: "us",
-	time.Nanosecond:  "ns",
+// addUnit records the unit that searches give the bare duration of the last line, unless it is only assumed.
+func (s *service) addUnit(e *entry) {
+	d := meaning.DurationOf(e.labels, e.Metadata, e.Line)
+	if !d.HasUnit() || (!d.Bare && !d.Spaced) {
+		return
+	}
+	key := e.key(d.Name, e.parser)
+	switch {
+	case d.Name == "" && d.Source == logline.Stated:
+		key = e.key(logline.Duration.String(), requestStage)
+	case e.Metadata.Has(d.Name):
+		key = fieldKey{name: d.Name}
+	}
+	f := s.fields[key]
+	if f == nil || len(f.samples) == 0 || d.Source < f.unitSource {
+		return
+	}
+	// A request in the text is sampled in seconds, which its number need not be.
+	if isAsWritten := !differBy(f.samples[len(f.samples)-1].value, d.Number, 1.01); isAsWritten && d.Number != 0 {
+		f.timeUnit, f.unitSource = d.Unit, d.Source
+	}
 }
 
 // evenly returns samples that all have the same weight, and that weight. Lines that were read at a higher rate than the

@@ -62,7 +62,7 @@ func (f *field) isTime() bool {
 			return true
 		}
 	}
-	return f.unit == unitSeconds || logline.IsLatencyName(name) || logline.UnitOfName(name) != 0
+	return f.unit == unitSeconds || f.timeUnit != 0 || logline.IsLatencyName(name) || logline.UnitOfName(name) != 0
 }
 
 // findTail returns the clearest tail that came or went, or nil. The samples have the same weight, and now and other are

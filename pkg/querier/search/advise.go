@@ -12,7 +12,6 @@ import (
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
-	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
 )
@@ -37,8 +36,10 @@ type adviser struct {
 	// search has the nodes that are being checked.
 	search *searchexpr.Search
 	first  firstLines
-	// checkedServices is set once the durations of each service are checked.
-	checkedServices bool
+	// checkedDurations is set once the durations of each service are checked.
+	checkedDurations bool
+	// samples has the results of sampleServices, by their queries.
+	samples map[string][]serviceSample
 }
 
 // Advise adds the notes and suggestions that depend on the lines of a time range. If the search finds nothing, a note
@@ -52,15 +53,11 @@ func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Inte
 	defer cancel()
 
 	a := &adviser{lookups: lookups{ctx: ctx, querier: q, interval: interval}, out: t}
+	a.samples = map[string][]serviceSample{}
 	for _, sub := range t.search.Subsearches {
-		a.advisePart(t.inner(sub))
+		a.advisePart(t.inner(sub), sub.Fields...)
 	}
 	a.advisePart(t.outer())
-	for _, field := range t.missing {
-		if near := nearest(field, a.names()); near != "" && near != field {
-			a.note("The name most like %s is %s.", searchexpr.Quote(field), searchexpr.Quote(near))
-		}
-	}
 
 	if a.err != nil && ctx.Err() != nil {
 		a.err = context.Cause(ctx)
@@ -70,38 +67,17 @@ func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Inte
 	}
 }
 
-// advisePart checks the terms of a part, and if they find lines, the conditions of its columns.
-func (a *adviser) advisePart(p part) {
+// advisePart checks the terms of a part, and if they find lines, its fields and the conditions of its columns.
+// taken are the fields whose values a subsearch takes.
+func (a *adviser) advisePart(p part, taken ...string) {
 	a.selector = p.selector
 	if !a.adviseNodes(p.nodes) {
 		return
 	}
-	a.checkSeveralValues(&p.pipes)
+	a.checkFields(&p, taken)
 	for i := range p.pipes.Columns {
 		if condition := p.pipes.Columns[i].If; condition != nil {
 			a.adviseNodes(slices.Concat(p.nodes, condition))
-		}
-	}
-}
-
-// checkSeveralValues notes the fields of pipes that have several values in one of the newest lines.
-func (a *adviser) checkSeveralValues(pipes *searchexpr.Pipes) {
-	fields := append(slices.Clone(pipes.By), pipes.Histogram, pipes.SortBy)
-	for i := range pipes.Columns {
-		if c := &pipes.Columns[i]; c.Func != searchexpr.Count {
-			fields = append(fields, c.Field)
-		}
-	}
-	slices.Sort(fields)
-	for _, field := range slices.Compact(fields) {
-		if field == "" || slices.Contains(a.out.missing, field) {
-			continue
-		}
-		lines := a.query(append(typed(a.search, a.search.Nodes), searchexpr.Phrase(field)+":*")...)
-		for _, s := range a.newest(withField(lines, valueLabel, field, syntax.ToValues), sampleLines) {
-			if values, _ := searchexpr.CutQuoted(s.Labels.Get(valueLabel)); len(values) > 1 {
-				a.note("Some lines have several values of %s, and only the first counts.", searchexpr.Quote(field))
-			}
 		}
 	}
 }

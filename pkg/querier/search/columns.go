@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
@@ -49,12 +50,33 @@ func groupLabels(fields []string) (names []string) {
 // withField adds the stages that give a label the value of a field. The @ of a name may be a mark, but a key with the @
 // wins.
 func withField(query *syntax.LogQuery, label, field, convert string, args ...float64) *syntax.LogQuery {
-	for _, name := range slices.Compact([]string{strings.TrimPrefix(field, "@"), field}) {
-		if name != "" {
-			query = withStages(query, &syntax.Extract{Label: label, Name: name, Convert: convert, Args: args})
+	return withExtract(query, syntax.Extract{Label: label, Name: field, Convert: convert, Args: args}, time.Second)
+}
+
+// withExtract is withField with a unit for the numbers of the name duration. Its other conversions become those that
+// read the duration as a comparison does.
+func withExtract(query *syntax.LogQuery, x syntax.Extract, unit time.Duration) *syntax.LogQuery {
+	for _, name := range slices.Compact([]string{strings.TrimPrefix(x.Name, "@"), x.Name}) {
+		stage := x
+		stage.Name = name
+		switch {
+		case name == "":
+			continue
+		case name != logline.Duration.String(), x.Convert == syntax.ToValues:
+		case x.Convert == "":
+			stage.Convert = syntax.ToValue
+		case x.Convert == syntax.ToUnit:
+			stage.Convert = syntax.ToTimeUnit
+		default:
+			stage.In = unit
 		}
+		query = withStages(query, &stage)
 	}
 	return query
+}
+
+func isDuration(field string) bool {
+	return strings.TrimPrefix(field, "@") == logline.Duration.String()
 }
 
 // linesIn returns the lines that count in a column, with the labels of their groups.
@@ -97,9 +119,9 @@ var rangeOps = map[string]string{
 }
 
 // aggregating returns the query of a column over its lines. Of a share it returns the numerator. The label gets the
-// values of the column's field.
+// values of the column's field, and a duration counts the unit.
 func aggregating(
-	c *searchexpr.Column, lines *syntax.LogQuery, label string, window time.Duration, by ...string,
+	c *searchexpr.Column, lines *syntax.LogQuery, label string, unit, window time.Duration, by ...string,
 ) syntax.SampleExpr {
 	agg := &syntax.RangeAggregation{Op: rangeOps[c.Func], Range: window, Unwrap: &syntax.Unwrap{Label: label}}
 	switch {
@@ -108,7 +130,7 @@ func aggregating(
 	case c.Field == "":
 		agg.Query, agg.Unwrap.Label = lines, syntax.TimestampLabel
 	case c.ReadsNumbers():
-		agg.Query = withField(lines, label, c.Field, syntax.ToNumber)
+		agg.Query = withExtract(lines, syntax.Extract{Label: label, Name: c.Field, Convert: syntax.ToNumber}, unit)
 	default:
 		agg.Query, agg.Unwrap.Conversion = withField(lines, label, c.Field, ""), syntax.ConversionHash
 	}
@@ -130,6 +152,8 @@ type figure struct {
 	query syntax.SampleExpr
 }
 
+func (f *figure) readsDuration() bool { return f.ReadsNumbers() && isDuration(f.Field) }
+
 // figuresOf returns the columns of a part with stats, and the figures behind those that are no groups. One more figure
 // follows them, which counts all lines.
 func (t *Translation) figuresOf(p *part, window time.Duration) (columns []Column, figures []figure, _ error) {
@@ -139,7 +163,7 @@ func (t *Translation) figuresOf(p *part, window time.Duration) (columns []Column
 		if err != nil {
 			return nil, nil, err
 		}
-		figures = append(figures, figure{&c, lines, aggregating(&c, lines, valueLabel, window, by...)})
+		figures = append(figures, figure{&c, lines, aggregating(&c, lines, valueLabel, time.Second, window, by...)})
 	}
 
 	for i, field := range p.pipes.By {

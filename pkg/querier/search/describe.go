@@ -90,7 +90,8 @@ func (t *Translation) Describe(ctx context.Context, q Querier, interval model.In
 			// A rule or a panel keeps only the LogQL, so the name of the unwrapped label tells the unit.
 			label := strings.TrimSuffix("__value_"+units[key], "_")
 			described.Field, described.Unit = f.Field, units[key]
-			described.LogQL = aggregating(f.Column, f.lines, label, window, groupLabels(p.pipes.By)...).String()
+			query := aggregating(f.Column, f.lines, label, time.Second, window, groupLabels(p.pipes.By)...)
+			described.LogQL = query.String()
 		}
 		d.Figures = append(d.Figures, described)
 	}
@@ -114,9 +115,13 @@ func describeSteps(pipes *searchexpr.Pipes) []DescribedStep {
 
 // sampledUnit returns the unit that a field has in the newest lines, or without such lines the unit of its name.
 func (t *Translation) sampledUnit(l *lookups, lines *syntax.LogQuery, field string) string {
+	if isDuration(field) {
+		return unitSeconds // A rule must mean the same when a service with another unit appears.
+	}
 	written := map[string]int{}
-	for _, s := range l.newest(withField(lines, unitLabel, field, syntax.ToUnit), sampleLines) {
-		written[s.Labels.Get(unitLabel)]++
+	lines = withField(withField(lines, unitLabel, field, syntax.ToUnit), valueLabel, field, syntax.ToNumber, 1)
+	for _, s := range l.newest(lines, sampleLines) {
+		written[unitIn(s.Labels)]++
 	}
 	if len(written) == 0 {
 		return unitOfName(field)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/engine"
 )
 
 // TestSlowLinesOfEachFormat gives each format a service with one slow line among fast ones.
@@ -87,14 +88,20 @@ func TestNotesNameOmittedServices(t *testing.T) {
 	}
 
 	require.Equal(t, []string{
-		"Values of duration without a unit are taken as milliseconds.",
-		unitInDoubt + ": caddy (duration=2.023), echo (latency=45000).",
-		otherField + ": slog (latency=2023000000), store (db_duration=2s).",
-		noDuration + ": batch, uvicorn.",
+		"Durations without a unit are taken as milliseconds, which looks wrong, in caddy (duration=2.023), " +
+			"echo (latency=45000). Durations of an unknown unit are skipped in slog (latency=2023000000). " +
+			"Durations without a unit are taken as milliseconds in lograge (duration=90.72), " +
+			"pino (responseTime=2023). To state the unit, set the label duration_unit to ns, us, ms or s.",
+		"A field that may measure something else is skipped in store (db_duration=2s). No duration is recognised " +
+			"in the newest lines of batch, uvicorn. To choose the field, set the label duration_field to its name.",
 	}, s.advise("duration>1s").Notes)
 	require.Empty(t, s.advise("service:proxy duration>1s").Notes)
-	require.Equal(t, "Values of duration without a unit are taken as milliseconds.",
-		strings.Join(s.advise("service:pino duration>1s").Notes, "\n"))
+	require.Equal(t, []string{
+		"Durations without a unit are taken as milliseconds in pino (responseTime=2023). " + remedies[0].advice,
+	}, s.advise("service:pino duration>1s").Notes)
+	for _, pipe := range []string{"sort duration", "histogram duration", "stats p95(duration), max(duration)"} {
+		require.Equal(t, s.advise("duration>1s").Notes, s.notes("* | "+pipe), pipe)
+	}
 }
 
 func TestNotesCheckTheServicesOfTheSearch(t *testing.T) {
@@ -120,4 +127,55 @@ func TestRequestInMetadataComesBeforeAnInferredDuration(t *testing.T) {
 			require.Equal(t, 2, s.count(s.translate("duration>1s").LogQL), storage)
 		}
 	}
+}
+
+// TestUnitsBesideColumns has equal lines in several streams, and bare numbers in the stored column of the field.
+func TestUnitsBesideColumns(t *testing.T) {
+	for storage, options := range storages {
+		s := newStore(t, options)
+		for i := range 80 {
+			line := fmt.Sprintf(`{"duration":%d,"D":%d}`, []int{0, 2, 2500, 3}[i%4], i%2*3000)
+			s.add(serviceStream("assumed"), line)
+			s.add(serviceStream("field", "duration_field", "D"), line)
+			s.add(serviceStream("label", "duration_unit", "s"), line)
+			s.add(serviceStream("metadata"), line, "duration_unit", []string{"s", "us"}[i/4%2])
+			s.add(serviceStream("slog"), fmt.Sprintf(`{"time":"t","level":"INFO","duration":%d}`, i%4*6e8))
+			s.add(serviceStream("twin"), fmt.Sprintf(`duration=%d.5 request_time=%[1]d.500`, i%2))
+			s.add(serviceStream("zap"), fmt.Sprintf(`{"level":"info","ts":1.5,"duration":%d.5}`, i%2))
+		}
+		for range 4 {
+			require.Equal(t, `service,n,m/seconds [["assumed",20,2.5],["field",40,3],["label",60,2500],`+
+				`["metadata",30,2500],["slog",40,1.8],["twin",40,1.5],["zap",40,1.5]]`,
+				s.cells("* | stats count() if (duration>1s) as n, max(duration) as m by service"), storage)
+			require.Equal(t, 270, s.count(s.translate("duration>1s").LogQL), storage)
+		}
+	}
+}
+
+func TestStoredQueriesKeepTheirNumbers(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.add(serviceStream("pino"), `{"responseTime":900}`)
+	s.add(serviceStream("slog"), `{"time":"t","level":"INFO","duration":5000000}`)
+	s.add(serviceStream("slog"), `{"time":"t","level":"INFO","duration":0}`)
+	s.add(serviceStream("slog"), `{"time":"t","level":"INFO","latency":7000000}`)
+	s.add(serviceStream("stated", "duration_unit", "us"), `duration=2500`)
+	s.add(serviceStream("text"), `INFO done duration=2ms`)
+	s.add(serviceStream("text"), `INFO running elapsed=40m`)
+	s.add(serviceStream("zap"), `{"level":"info","ts":1.5,"duration":2.5}`)
+
+	highest := func(function, unwrap string) (values []float64) {
+		query := fmt.Sprintf("sort(max_over_time({service_name=~`.+`} | label_format n=`{{%s \"duration\"}}` | "+
+			"unwrap %s | __error__=`` [1h]) by (service_name) > 0)", function, unwrap)
+		for _, series := range s.instant(query).Value.(engine.Vector) {
+			values = append(values, series.Points[0].V)
+		}
+		return values
+	}
+	require.Equal(t, []float64{2.5, 900, 2400, 2500, 5000000}, highest("number", "n"))
+	require.Equal(t, []float64{0.002}, highest("field", "duration(n)"))
+	require.Equal(t, 0, s.count(s.translate("service:zap duration>3").LogQL))
+
+	require.Equal(t, "m/milliseconds [[900]]", s.cells("service:pino | stats max(duration) as m | where m>0.5s"))
+	require.Equal(t, "m/nanoseconds [[7000000]]", s.cells("service:slog | stats max(duration) as m | where m<1s"))
+	require.Equal(t, `duration,count [["900",1]]`, s.cells("service:pino | top duration"))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -23,6 +24,8 @@ const (
 	// Buckets of one width are the narrowest of which usualBuckets suffice.
 	usualBuckets = 30
 	maxBuckets   = 60
+	// The bounds around a number must be floats, too.
+	largestBin = 1e300
 )
 
 // bin counts the numbers that are rounded down to a value.
@@ -31,11 +34,14 @@ type bin struct{ value, count float64 }
 func (r *run) histogram() (Result, error) {
 	field := r.pipes.Histogram
 	for digits := 2; ; digits = min(digits+3, syntax.MaxDigits) {
-		counts, err := r.countRounded(field, digits)
+		counts, err := r.countRounded(r.lines, field, digits)
 		if err != nil {
 			return Result{}, err
 		}
 		bins := binsOf(counts)
+		if unit, _, _ := kindsOf(field, linesByUnit(counts)); isDuration(field) {
+			convertBins(bins, cmp.Or(timeUnits[unit], time.Second))
+		}
 		bounds := boundsOf(bins, digits)
 		if bounds != nil || bins == nil {
 			return r.buckets(bins, bounds, r.unitOf(field, counts)), nil
@@ -44,22 +50,29 @@ func (r *run) histogram() (Result, error) {
 }
 
 // countRounded counts the lines by the unit of a field, and by its number with so many digits.
-func (r *run) countRounded(field string, digits int) (engine.Vector, error) {
-	lines := withField(r.lines, unitLabel, field, syntax.ToUnit)
+func (r *run) countRounded(lines *syntax.LogQuery, field string, digits int) (engine.Vector, error) {
+	lines = withField(lines, unitLabel, field, syntax.ToUnit)
 	return r.count(withField(lines, valueLabel, field, syntax.ToNumber, float64(digits)), unitLabel, valueLabel)
 }
 
 // binsOf returns the bins in ascending order.
 func binsOf(counts engine.Vector) (bins []bin) {
 	for i := range counts {
-		// The bounds around a number must be floats, too.
-		const largest = 1e300
 		if v, err := strconv.ParseFloat(counts[i].Labels.Get(valueLabel), 64); err == nil && !math.IsNaN(v) {
-			bins = append(bins, bin{max(-largest, min(v, largest)), counts[i].Points[0].V})
+			bins = append(bins, bin{max(-largestBin, min(v, largestBin)), counts[i].Points[0].V})
 		}
 	}
 	slices.SortFunc(bins, func(a, b bin) int { return cmp.Compare(a.value, b.value) })
 	return bins
+}
+
+// convertBins converts bins from seconds to a unit. A product is rounded to the digits that it would have on paper.
+func convertBins(bins []bin, unit time.Duration) {
+	for i := range bins {
+		product := strconv.FormatFloat(bins[i].value*float64(time.Second/unit), 'g', syntax.MaxDigits, 64)
+		v, _ := strconv.ParseFloat(product, 64) // An overflow is infinite.
+		bins[i].value = max(-largestBin, min(v, largestBin))
+	}
 }
 
 func (r *run) buckets(bins []bin, bounds []float64, unit string) Result {
@@ -80,7 +93,8 @@ func (r *run) buckets(bins []bin, bounds []float64, unit string) Result {
 		}
 		out.Rows = append(out.Rows, Row{Figures: []float64{from, bounds[i+1], count}})
 	}
-	lines := withField(r.lines, label, r.pipes.Histogram, syntax.ToBucket, lower...)
+	bucket := syntax.Extract{Label: label, Name: r.pipes.Histogram, Convert: syntax.ToBucket, Args: lower}
+	lines := withExtract(r.lines, bucket, cmp.Or(timeUnits[unit], time.Second))
 	out.Columns[2].LogQL = counting(withStages(lines, present(label)), r.window(), label).String()
 	return out
 }

@@ -96,7 +96,7 @@ func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
 		}
 		if t := n.Term; isField(t) && labelOf[t.Name] == "" {
 			labelOf[t.Name] = "__value_" + strconv.Itoa(len(labelOf))
-			query = withStages(query, &syntax.Extract{Label: labelOf[t.Name], Name: t.Typed})
+			query = withField(query, labelOf[t.Name], t.Typed, "")
 		}
 	}
 
@@ -141,7 +141,12 @@ func (l *lookups) lineWith(expr string, terms ...string) string {
 }
 
 // sample returns the values of a name in the newest lines that match some terms.
-func (l *lookups) sample(name string, lines int, terms ...string) (values []string) {
+func (l *lookups) sample(name string, lines int, terms ...string) []string {
+	values, _ := l.sampleWithLines(name, lines, terms...)
+	return values
+}
+
+func (l *lookups) sampleWithLines(name string, lines int, terms ...string) (values []string, _ engine.Streams) {
 	query, label := Field(l.query(terms...), name)
 	streams := l.newest(query, lines)
 	for _, stream := range streams {
@@ -150,7 +155,7 @@ func (l *lookups) sample(name string, lines int, terms ...string) (values []stri
 		}
 	}
 	slices.Sort(values)
-	return slices.Compact(values)
+	return slices.Compact(values), streams
 }
 
 func (l *lookups) labelValues(name string) (values []string) {

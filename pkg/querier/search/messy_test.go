@@ -15,6 +15,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/model"
 )
 
 // mess draws the lines that columns, Bloom filters and the scans of blocks may get wrong.
@@ -115,6 +116,16 @@ func (e *messyEntry) values(name string, test searchexpr.Test) (out []string) {
 		request, _ := reader.Request(line, logline.Status)
 		out = []string{choose(request.Status == 502, "error", ""), choose(e.metadata[1] == "info", "info", "")}
 	}
+	var pairs []model.Pair
+	for pair := range slices.Chunk(e.metadata, 2) {
+		pairs = append(pairs, model.Pair{Name: pair[0], Value: pair[1]})
+	}
+	if l := reader.Latency(e.stream, pairs, line); name == "duration" && !l.Compound {
+		if l.HasLength() && test.Bounds != nil && test.Bounds[0].Unit == searchexpr.Duration {
+			return []string{fmt.Sprintf("%.0fns", l.In(1))}
+		}
+		return []string{string(l.AppendText(nil))}
+	}
 	if v := cmp.Or(e.stream.Get(name), labels.FromStrings(e.metadata...).Get(name)); v != "" {
 		return append(out, v)
 	}
@@ -126,11 +137,6 @@ func (e *messyEntry) values(name string, test searchexpr.Test) (out []string) {
 		out = append(out, choose(f.Object, "{}", string(f.Value)))
 		return true
 	})
-	if took := labels.FromStrings(e.metadata...).Get("took_ms"); name == "duration" && out == nil {
-		var latency logline.Latency
-		latency.Add([]byte("took_ms"), []byte(took), false)
-		out = append(out, string(latency.AppendValue(nil, false)))
-	}
 	return out
 }
 

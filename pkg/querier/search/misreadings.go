@@ -117,9 +117,13 @@ func (c *check) run() {
 	found := len(c.first.lines) > 0
 	if c.test.Bounds != nil && isField(c.term) {
 		c.checkNumbers()
-		if c.term.Key == logline.Duration.String() && !c.checkedServices {
-			c.checkedServices = true
-			c.checkServices()
+		if c.term.IsDuration() {
+			look := c.glance()
+			if len(c.others) == 0 {
+				look.interval = c.interval // Without other terms, a sample ends at its first lines.
+			}
+			// A bare number in the search is compared with bare numbers as they are.
+			c.checkDurations(*look, c.others, c.test.Bounds[0].Unit == searchexpr.Duration)
 		}
 	}
 
@@ -260,9 +264,6 @@ func (c *check) checkLooseMatch() {
 // maxLooseText keeps the lookup for a long value within the limits of a search.
 const maxLooseText = 256
 
-// takenAs is the note on a name whose bare numbers get a unit.
-const takenAs = "Values of %s without a unit are taken as %s."
-
 // checkNumbers says so if a comparison has to assume the unit of some numbers, or cannot read them.
 func (c *check) checkNumbers() {
 	assumed := map[searchexpr.Unit]string{}
@@ -276,17 +277,21 @@ func (c *check) checkNumbers() {
 
 	var unread []string
 	typed := c.test.Bounds[len(c.test.Bounds)-1].Unit
-	newest := c.glance().sample(c.term.Typed, sampleLines, append(c.others, c.name()+":*")...)
+	newest, lines := c.glance().sampleWithLines(c.term.Typed, sampleLines, append(c.others, c.name()+":*")...)
+	if !c.term.IsDuration() {
+		c.checkSpacedUnits(&c.term.Name, lines)
+	}
 	for _, value := range append(newest, c.first.values[c.term.Typed]...) {
 		switch q, ok := searchexpr.ParseQuantity(value); {
+		case !ok && c.term.IsDuration() && logline.OwnLatency([]byte(value)).Source != logline.NoUnit:
 		case !ok:
 			if unicode.IsDigit(rune(value[0])) && !slices.Contains(unread, value) {
 				unread = append(unread, value)
 			}
 		case typed == searchexpr.Plain && assumed[q.Unit] != "":
 			c.note("A number without a unit means %s for %s.", assumed[q.Unit], c.name())
-		case q.Unit == searchexpr.Plain && assumed[typed] != "":
-			c.note(takenAs, c.name(), assumed[typed])
+		case q.Unit == searchexpr.Plain && q.Value != 0 && assumed[typed] != "" && !c.term.IsDuration():
+			c.note("Values of %s without a unit are taken as %s.", c.name(), assumed[typed])
 		}
 	}
 	if len(unread) > 0 {

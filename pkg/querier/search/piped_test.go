@@ -120,9 +120,7 @@ func TestNotesOnTables(t *testing.T) {
 		"n:in(* | fields usr)":               "None of these lines has the field usr.",
 		"* | stats max(n) as m | where m>1s": "m>1s takes it as milliseconds",
 	} {
-		_, said, err := s.piped(s.querier, text)
-		require.NoError(t, err)
-		assert.Contains(t, said, want, text)
+		assert.Contains(t, strings.Join(s.notes(text), "\n"), want, text)
 	}
 
 	estimating := altered{s.querier, func(_ engine.Request, res *engine.Result) {

@@ -38,7 +38,7 @@ func (r *run) listLines() (Result, error) {
 		return r.firstOf(func(n int) (engine.Streams, error) { return r.entries(r.lines, n) })
 	}
 
-	counts, err := r.countRounded(field, 2)
+	counts, err := r.countRounded(r.lines, field, 2)
 	if err != nil {
 		return Result{}, err
 	}

@@ -55,11 +55,6 @@ func (r *Row) UnmarshalJSON(text []byte) error {
 
 // applySteps runs where, sort and limit.
 func (r *run) applySteps(table *Result) error {
-	for i, field := range r.pipes.By {
-		if len(table.Rows) > 0 && !slices.ContainsFunc(table.Rows, func(row Row) bool { return row.Group[i] != "" }) {
-			r.out.noteMissing(field)
-		}
-	}
 	for _, step := range r.pipes.Steps {
 		var tests []func(Row) bool
 		for _, c := range step.Where {

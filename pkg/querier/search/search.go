@@ -31,11 +31,9 @@ type Translation struct {
 	// search is nil if the text was LogQL. selector is the one that the text begins with, if any.
 	search   *searchexpr.Search
 	selector string
-	// lists has what replaces each subsearch, missing the fields of pipes that no line has, and mixed the fields
-	// whose numbers have different units.
-	lists   map[*searchexpr.Subsearch]string
-	missing []string
-	mixed   []string
+	// lists has what replaces each subsearch, and mixed the fields whose numbers have different units.
+	lists map[*searchexpr.Subsearch]string
+	mixed []string
 }
 
 var (
@@ -223,11 +221,6 @@ func (t *Translation) note(text string) {
 	if !slices.Contains(t.Notes, text) {
 		t.Notes = append(t.Notes, text)
 	}
-}
-
-func (t *Translation) noteMissing(field string) {
-	t.missing = append(t.missing, field)
-	t.note("None of these lines has the field " + searchexpr.Quote(field) + ".")
 }
 
 // suggest proposes the search with another text in place of a span, unless that text is empty.

@@ -1,9 +1,11 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"logstore/internal/decbuf"
 	"logstore/internal/membudget"
@@ -69,8 +71,8 @@ func (g *groups) figuresOf(s *engine.Series) []float64 {
 
 // stats runs the query of each column, and returns a row for each group, in the order of the groups.
 //
-// The count of all lines comes last. It has the groups for which no column has a value, and if late lines arrive
-// meanwhile, no other column has more lines than it has.
+// The count of all lines comes after all other counts. It has the groups for which no column has a value, and if late
+// lines arrive meanwhile, no other count has more lines than it has.
 func (r *run) stats() (Result, error) {
 	columns, figures, err := r.out.figuresOf(&r.part, r.window())
 	if err != nil {
@@ -92,7 +94,7 @@ func (r *run) stats() (Result, error) {
 	}
 
 	for i, f := range figures {
-		if isTotal(f) {
+		if isTotal(f) || f.readsDuration() {
 			continue
 		}
 		if err := r.fill(g, i, f); err != nil {
@@ -101,6 +103,9 @@ func (r *run) stats() (Result, error) {
 	}
 	counted, err := r.findUnits(g, figures, columns[len(g.labels):])
 	if err != nil {
+		return Result{}, err
+	}
+	if err := r.fillDurations(g, figures, columns[len(g.labels):]); err != nil {
 		return Result{}, err
 	}
 	if needsTotal && !counted {
@@ -144,6 +149,22 @@ func (r *run) fill(g *groups, i int, f figure) error {
 	return r.hold(g)
 }
 
+// fillDurations runs the queries of the figures of durations, each in the unit that its column has got.
+func (r *run) fillDurations(g *groups, figures []figure, columns []Column) error {
+	for i, f := range figures {
+		if !f.readsDuration() {
+			continue
+		}
+		unit := cmp.Or(timeUnits[columns[i].Unit], time.Second)
+		f.query = aggregating(f.Column, f.lines, valueLabel, unit, r.window(), g.labels...)
+		columns[i].LogQL = f.query.String()
+		if err := r.fill(g, i, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (r *run) hold(g *groups) error {
 	grown := g.grown
 	g.grown = 0
@@ -169,11 +190,18 @@ func (r *run) findUnits(g *groups, figures []figure, columns []Column) (counted 
 			if err != nil {
 				return false, err
 			}
-			known[key] = r.unitOf(f.Field, vector)
+			g.reserve(len(vector))
 			for k := 0; k < len(vector) && f.If == nil && !counted; k++ {
 				g.figuresOf(&vector[k])[len(figures)-1] += vector[k].Points[0].V
 			}
 			counted = counted || f.If == nil
+			if _, _, mixed := kindsOf(f.Field, linesByUnit(vector)); mixed {
+				// The bare numbers may all be zeros, which only a count by value shows.
+				if vector, err = r.countRounded(f.lines, f.Field, 1); err != nil {
+					return false, err
+				}
+			}
+			known[key] = r.unitOf(f.Field, vector)
 		}
 		columns[i].Unit = known[key]
 	}

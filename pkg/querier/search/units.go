@@ -8,9 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/english"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
 )
 
 // The units of columns, besides those of timeUnits.
@@ -22,8 +26,10 @@ const (
 	UnitTimestamp = "timestamp"
 )
 
+const unitSeconds = "seconds"
+
 var timeUnits = map[string]time.Duration{
-	"seconds":      time.Second,
+	unitSeconds:    time.Second,
 	"milliseconds": time.Millisecond,
 	"microseconds": time.Microsecond,
 	"nanoseconds":  time.Nanosecond,
@@ -48,27 +54,55 @@ func unitOfName(field string) string {
 	return ""
 }
 
+// unitIn returns the unitLabel of a series. A bare 0 fits any unit, if the series has its valueLabel.
+func unitIn(series labels.Labels) string {
+	unit := series.Get(unitLabel)
+	if unit == searchexpr.Plain.String() && series.Get(valueLabel) == "0" {
+		return syntax.AnyUnit
+	}
+	return unit
+}
+
+// linesByUnit returns the lines of each result of unitIn.
+func linesByUnit(counts engine.Vector) map[string]int {
+	lines := map[string]int{}
+	for i := range counts {
+		lines[unitIn(counts[i].Labels)] += int(counts[i].Points[0].V)
+	}
+	return lines
+}
+
 // unitOf returns the unit that all numbers of a field have, or "", given the lines of each unitLabel. It adds notes on
 // the values that are left out, and on numbers that cannot be compared.
 func (r *run) unitOf(field string, counts engine.Vector) string {
-	lines := map[string]int{}
-	for i := range counts {
-		lines[counts[i].Labels.Get(unitLabel)] += int(counts[i].Points[0].V)
-	}
-	name := searchexpr.Quote(field)
+	lines := linesByUnit(counts)
 	if n := lines[searchexpr.NoNumber]; n > 0 {
-		r.out.note(fmt.Sprintf("Left out: %s whose %s is no number.", english.Plural(n, "line"), name))
-	}
-	if lines[""] > 0 && len(lines) == 1 {
-		r.out.noteMissing(field)
+		r.out.note(fmt.Sprintf("Left out: %s whose %s is no number.",
+			english.Plural(n, "line"), searchexpr.Quote(field)))
 	}
 	return r.out.commonUnit(field, lines)
 }
 
-// commonUnit returns the unit that all numbers of a field have, given the lines of each unitLabel, or else adds a note.
-func (t *Translation) commonUnit(field string, lines map[string]int) (unit string) {
-	var kinds []string
-	mixed := false
+// commonUnit returns the unit that all numbers of a field have, given the lines of each unit, or else adds a note.
+func (t *Translation) commonUnit(field string, lines map[string]int) string {
+	unit, kinds, mixed := kindsOf(field, lines)
+	if !mixed {
+		return unit
+	}
+	t.mixed = append(t.mixed, field)
+	t.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
+		"so they may not be comparable. Search one service at a time.",
+		searchexpr.Quote(field), strings.Join(kinds, " and ")))
+	return ""
+}
+
+// kindsOf names the kinds of numbers that a field has, and returns their unit unless they are mixed.
+func kindsOf(field string, lines map[string]int) (unit string, kinds []string, mixed bool) {
+	if isDuration(field) {
+		unit = unitOfDurations(lines)
+	} else if lines[syntax.AnyUnit] > 0 {
+		unit = unitOfName(field)
+	}
 	for written, noun := range [...]string{"bare numbers", "durations", "sizes"} {
 		own := searchexpr.Unit(written).String()
 		if lines[own] == 0 {
@@ -80,14 +114,22 @@ func (t *Translation) commonUnit(field string, lines map[string]int) (unit strin
 		}
 		mixed, unit = mixed || (len(kinds) > 1 && own != unit), own
 	}
-	if mixed {
-		t.mixed = append(t.mixed, field)
-		t.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
-			"so they may not be comparable. Search one service at a time.",
-			searchexpr.Quote(field), strings.Join(kinds, " and ")))
-		return ""
+	return unit, kinds, mixed
+}
+
+// unitOfDurations returns the unit of a column of durations. Bare numbers of one unit keep their digits, because
+// scripts read them and where compares them. All other columns are in seconds.
+func unitOfDurations(lines map[string]int) string {
+	var found []string
+	for name, length := range timeUnits {
+		if lines[logline.SymbolOf(length)] > 0 {
+			found = append(found, name)
+		}
 	}
-	return unit
+	if len(found) == 1 {
+		return found[0]
+	}
+	return unitSeconds
 }
 
 // Texts returns the cells of a row for reading: figures are rounded, and have their units.

@@ -28,23 +28,8 @@ type Latency struct {
 	Stages string `json:"stages"`
 	// P95 is nil for a step without a value.
 	P95 []*float64 `json:"p95"`
-	// Unit is s, ms, us or ns, or empty if the field has none.
+	// Unit is s, ms, us or ns, or empty if the unit is in doubt.
 	Unit string `json:"unit,omitempty"`
-}
-
-var unitSymbols = map[time.Duration]string{
-	time.Second:      "s",
-	time.Millisecond: "ms",
-	time.Microsecond: "us",
-	time.Nanosecond:  "ns",
-}
-
-// unitOf returns the unit of a value that was unwrapped from a field.
-func unitOf(f engine.CatalogueField, value float64) string {
-	if f.Kind == skipindex.Duration || f.Source == sourceRequest {
-		return unitSymbols[time.Second]
-	}
-	return unitSymbols[logline.UnitOf([]byte(f.Name), value)]
 }
 
 // The sources of fields that the catalogue lacks.
@@ -53,10 +38,11 @@ const (
 	sourceText    = "text"
 )
 
-// addLatencies tries three sources, each for the services that those before it leave without a latency: the catalogue,
-// the requests, and the pairs in the newest lines of plain text.
+// addLatencies measures the services that state their duration. For the others it tries three sources, each for the
+// services that those before it leave without a latency: the catalogue, the requests, and the pairs in the newest lines
+// of plain text.
 func (r *reader) addLatencies(ctx context.Context, names []string) error {
-	value, err := r.lookUp(ctx, names, engine.CatalogueRequest{NumbersBy: r.label})
+	value, err := r.lookUp(ctx, r.selector(names), engine.CatalogueRequest{NumbersBy: r.label})
 	if err != nil {
 		return err
 	}
@@ -65,16 +51,31 @@ func (r *reader) addLatencies(ctx context.Context, names []string) error {
 	for _, f := range catalogue.Fields {
 		numbers[f.Group] = append(numbers[f.Group], f)
 	}
-
-	ofRequests := []engine.CatalogueField{
-		{Name: logline.Duration.String(), Source: sourceRequest, Kind: skipindex.Float},
+	stating, err := r.statingServices(ctx, catalogue)
+	if err != nil {
+		return err
 	}
-	for _, source := range []func(string) ([]engine.CatalogueField, error){
-		func(name string) ([]engine.CatalogueField, error) { return numbers[name], nil },
-		func(string) ([]engine.CatalogueField, error) { return ofRequests, nil },
-		func(name string) ([]engine.CatalogueField, error) { return r.pairsOf(ctx, name) },
+
+	ofRequests := engine.CatalogueField{Name: logline.Duration.String(), Source: sourceRequest}
+	for _, source := range []func(string) (gauge, error){
+		func(name string) (gauge, error) {
+			if stating[name] {
+				return r.statedGauge(ctx, name, numbers[name])
+			}
+			return r.gaugeOf(ctx, name, numbers[name])
+		},
+		func(string) (gauge, error) {
+			return gauge{name: ofRequests.Name, stages: unwrapping(ofRequests), unit: time.Second}, nil
+		},
+		func(name string) (gauge, error) {
+			pairs, err := r.pairsOf(ctx, name)
+			if err != nil {
+				return gauge{}, err
+			}
+			return r.gaugeOf(ctx, name, pairs)
+		},
 	} {
-		if err := r.measure(ctx, names, source); err != nil {
+		if names, err = r.measure(ctx, names, source); err != nil {
 			return err
 		}
 	}
@@ -84,31 +85,31 @@ func (r *reader) addLatencies(ctx context.Context, names []string) error {
 // concurrentLookups bounds the services whose newest lines are read at a time. Each lookup waits for the bucket.
 const concurrentLookups = 8
 
-// measure adds the latencies that the fields of a source give. The services with the same field share a query.
-func (r *reader) measure(ctx context.Context, names []string, of func(string) ([]engine.CatalogueField, error)) error {
-	fields := make([][]engine.CatalogueField, len(names))
+// measure adds the latencies that the gauges of a source give, and returns the services that are left to other sources.
+// The services with the same stages share a query.
+func (r *reader) measure(ctx context.Context, names []string, of func(string) (gauge, error)) ([]string, error) {
+	gauges := make(map[string]*gauge, len(names))
 	var lookups errgroup.Group
 	lookups.SetLimit(concurrentLookups)
-	for i, name := range names {
-		if s := r.byName[name]; s.Latency == nil && s.Bytes > 0 {
+	for _, name := range names {
+		g := &gauge{}
+		gauges[name] = g
+		if r.byName[name].Bytes > 0 {
 			lookups.Go(func() (err error) {
-				fields[i], err = of(name)
+				*g, err = of(name)
 				return err
 			})
 		}
 	}
 	if err := lookups.Wait(); err != nil {
-		return err
+		return nil, err
 	}
 
-	type key struct{ name, stages, window string }
+	type key struct{ stages, window string }
 	groups := map[key][]string{}
-	chosen := map[key]engine.CatalogueField{}
-	for i, name := range names {
-		if f, ok := latencyField(fields[i]); ok {
-			k := key{f.Name, unwrapping(f), r.window(r.byName[name].busy)}
+	for _, name := range names {
+		if k := (key{gauges[name].stages, r.window(r.byName[name].busy)}); k.stages != "" {
 			groups[k] = append(groups[k], name)
-			chosen[k] = f
 		}
 	}
 
@@ -116,19 +117,25 @@ func (r *reader) measure(ctx context.Context, names []string, of func(string) ([
 		text := fmt.Sprintf(`quantile_over_time(0.95, %s %s | __error__="" %s) by (%s)`,
 			r.selector(group), k.stages, k.window, r.label)
 		err := r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
+			g := gauges[s.Name]
+			if g == nil {
+				return // Names that are not valid UTF-8 may share a selector.
+			}
 			if s.Latency == nil {
-				s.Latency = &Latency{Name: k.name, Stages: k.stages, P95: make([]*float64, 2*r.steps())}
-				s.Latency.Unit = unitOf(chosen[k], v)
+				s.Latency = &Latency{Name: g.name, Stages: g.stages, P95: make([]*float64, 2*r.steps())}
+				s.Latency.Unit = logline.SymbolOf(cmp.Or(g.unit, logline.UnitOf([]byte(g.name), v)))
 			}
 			if !math.IsNaN(v) && !math.IsInf(v, 0) {
 				s.Latency.P95[step] = &v
 			}
 		})
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return r.byName[name].Latency != nil || gauges[name].final
+	}), nil
 }
 
 func unwrapping(f engine.CatalogueField) string {
@@ -147,22 +154,27 @@ func unwrapping(f engine.CatalogueField) string {
 	return "| " + f.Source + " " + stages
 }
 
-// lookUp completes a request with the log query for some services, and runs it.
-func (r *reader) lookUp(ctx context.Context, names []string, req engine.Request) (engine.Value, error) {
-	span, selector := r.lookupRange(0), r.selector(names)
-	req = req.With(engine.Query{Text: selector.String(), Expr: selector, Start: span.Start, End: span.End})
+// lookUp completes a request with a log query, and runs it.
+func (r *reader) lookUp(ctx context.Context, query *syntax.LogQuery, req engine.Request) (engine.Value, error) {
+	span := r.lookupRange(0)
+	req = req.With(engine.Query{Text: query.String(), Expr: query, Start: span.Start, End: span.End})
 
 	res, err := r.querier.Query(ctx, req)
 	querier.Warn(ctx, res.Warnings...)
 	return res.Value, err
 }
 
+// newest returns the newest lines of a query.
+func (r *reader) newest(ctx context.Context, query *syntax.LogQuery) (engine.Streams, error) {
+	const lines = 100
+	value, err := r.lookUp(ctx, query, engine.LogRequest{Direction: model.Backward, Limit: lines, Categorize: true})
+	streams, _ := value.(engine.Streams)
+	return streams, err
+}
+
 // pairsOf returns the fields of a service's newest lines that are plain text, and the durations in phrases.
 func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueField, error) {
-	const newest = 100
-	req := engine.LogRequest{Direction: model.Backward, Limit: newest, Categorize: true}
-	value, err := r.lookUp(ctx, []string{name}, req)
-	streams, _ := value.(engine.Streams)
+	streams, err := r.newest(ctx, r.selector([]string{name}))
 
 	var lineReader logline.Reader
 	fields := map[string]engine.CatalogueField{}
@@ -183,15 +195,11 @@ func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueFi
 	for _, stream := range streams {
 		for i := range stream.Entries {
 			line := []byte(stream.Entries[i].Line)
-			var phrase logline.Latency
-			lineReader.Fields(line, func(f *logline.Field) bool {
-				phrase.Add(f.Name, f.Value, f.Aside)
-				return true
-			})
 			// A duration in a phrase has no field. The name duration finds it, in place of a pair with that name.
-			name, inPhrase := logline.Duration.String(), phrase.Complete(line, &logline.Request{})
+			l := lineReader.LineLatency(line, logline.Statement{})
+			name, inPhrase := logline.Duration.String(), l.Origin == logline.Phrase
 			if inPhrase {
-				add(&logline.Field{Name: []byte(name), Value: phrase.AppendValue(nil, false)})
+				add(&logline.Field{Name: []byte(name), Value: l.AppendText(nil)})
 			}
 			if logline.FormatOf(line) == logline.Text {
 				lineReader.Fields(line, func(f *logline.Field) bool {
@@ -213,9 +221,10 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 		varies := f.Values > fewValues
 		switch name := []byte(f.Name); {
 		case !f.Kind.IsNumber() || f.Kind == skipindex.ByteSize || logline.IsSettingName(name):
+		case logline.NamesStatement(f.Name):
 		case f.Name == logline.ServedDuration:
 			return f, true
-		case logline.IsLatencyName(name) && (varies || rankOf(f) < 2*logline.NamesPart):
+		case logline.IsLatencyName(name) && (varies || nameOf(f).Qualifiers <= 1):
 			named = append(named, f)
 		case f.Kind == skipindex.Duration && varies:
 			durations = append(durations, f)
@@ -232,11 +241,14 @@ func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) 
 	named = slices.DeleteFunc(named, func(f engine.CatalogueField) bool { return f.Values*rarer < most })
 	return slices.MinFunc(named, func(a, b engine.CatalogueField) int {
 		// A rare field with a unit must not replace a frequent one without, so the unit only breaks a tie.
-		return cmp.Or(rankOf(a)-rankOf(b), b.Values-a.Values, tieOf(a)-tieOf(b), strings.Compare(a.Name, b.Name))
+		return cmp.Or(nameOf(a).Compare(nameOf(b)), b.Values-a.Values, tieOf(a)-tieOf(b),
+			strings.Compare(a.Name, b.Name))
 	}), true
 }
 
-func rankOf(f engine.CatalogueField) int { return logline.LatencyRank([]byte(f.Name), false) }
+func nameOf(f engine.CatalogueField) logline.LatencyName {
+	return logline.ReadLatencyName([]byte(f.Name))
+}
 
 // tieOf orders fields of equal rank as a search does: the field duration, then those with a unit.
 func tieOf(f engine.CatalogueField) int {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -120,7 +121,8 @@ func (p *printer) findConstant(entries []client.Entry) {
 			continue
 		}
 		first, same := stream[0], map[string]string{}
-		for _, name := range meaning.Read(first.Line, labels.FromMap(p.shown(metadataOf(first)))).Attributes() {
+		m := meaning.Read(first.Line, labels.FromMap(p.shown(metadataOf(first))))
+		for _, name := range m.Attributes(labels.FromMap(first.Stream)) {
 			differs := func(e *client.Entry) bool { return e.Labels[name] != first.Labels[name] }
 			if !slices.ContainsFunc(stream, differs) {
 				same[name] = first.Labels[name]
@@ -150,10 +152,10 @@ func (p *printer) rowText(e *client.Entry) string {
 	if request := m.Request(); request.InMetadata {
 		parts = append(parts, request.String())
 	}
-	switch d := m.Duration(); {
+	switch d := m.Duration(labels.FromMap(e.Stream)); {
 	case d.Name == "" || metadata[d.Name] != d.Value: // The line has it.
-	case d.HasUnit:
-		parts = append(parts, quantity(d.Length.Seconds(), "s"))
+	case d.HasUnit():
+		parts = append(parts, quantity(d.In(time.Second), "s"))
 	default:
 		parts = append(parts, attribute(d.Name, d.Value))
 	}
@@ -185,7 +187,8 @@ func (p *printer) rowText(e *client.Entry) string {
 func (p *printer) attributes(e *client.Entry, m *meaning.Entry, metadata map[string]string) []string {
 	stream := client.FormatLabels(e.Stream)
 	constant := p.constant[stream]
-	names := slices.DeleteFunc(m.Attributes(), func(name string) bool { return constant[name] == e.Labels[name] })
+	names := m.Attributes(labels.FromMap(e.Stream))
+	names = slices.DeleteFunc(names, func(name string) bool { return constant[name] == e.Labels[name] })
 	// Without a message, the exception is quoted from its stack trace, which may name another type.
 	if x := &m.Exception; x.Type.InMetadata && x.Message.Name == "" && !strings.Contains(x.Head(), x.Type.Value) {
 		names = append(names, x.Type.Name)

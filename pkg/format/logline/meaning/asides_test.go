@@ -3,6 +3,7 @@ package meaning
 import (
 	"testing"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 )
 
@@ -36,7 +37,8 @@ func TestErrorsAndDurationsCountInBracketsButNotInObjects(t *testing.T) {
 	f := func(wantError, wantDuration, line string) {
 		t.Helper()
 		e := read(line)
-		require.Equal(t, []string{wantError, wantDuration}, []string{e.Error.Value, e.Duration().Value}, line)
+		duration := e.Duration(labels.EmptyLabels())
+		require.Equal(t, []string{wantError, wantDuration}, []string{e.Error.Value, duration.Value}, line)
 	}
 	f("context canceled", "12ms", `[ERROR] ["cannot read"] [took=12ms] [error="context canceled"]`)
 	f("EOF", "3s", "cannot read (error=EOF, elapsed=3s)")

@@ -149,12 +149,12 @@ func (e *Entry) findMessage() Field {
 
 // Attributes returns the names of the metadata that add something to the message, the failure, the request and the
 // duration. They leave out who wrote the record. The call site and the IDs of traces and requests come last.
-func (e *Entry) Attributes() []string {
+func (e *Entry) Attributes(stream labels.Labels) []string {
 	if e.metadata.IsEmpty() {
 		return nil
 	}
 	shown := slices.Concat(
-		[]string{e.Message.Name, e.Error.Name, e.Duration().Name}, e.Exception.Fields(), e.Request().Fields)
+		[]string{e.Message.Name, e.Error.Name, e.Duration(stream).Name}, e.Exception.Fields(), e.Request().Fields)
 	shown = slices.DeleteFunc(shown, e.differsInLine)
 
 	var own, late []string

@@ -138,7 +138,7 @@ func FuzzRead(f *testing.F) {
 		for _, e := range []*Entry{read(text), read("", "error", text)} {
 			require.LessOrEqual(t, len(e.Title()), maxTitle)
 			require.LessOrEqual(t, len(e.Quote(int(limit))), int(limit))
-			_, _, _, _ = e.SameError(), e.Attributes(), e.Trace(), e.Reasons()
+			_, _, _, _ = e.SameError(), e.Attributes(labels.EmptyLabels()), e.Trace(), e.Reasons()
 		}
 	})
 }

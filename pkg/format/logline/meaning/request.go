@@ -3,10 +3,12 @@ package meaning
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/model"
 )
 
 // Request is the HTTP request during which an entry was written. Unlike a logline.Request it may lack a part, as the
@@ -20,9 +22,6 @@ type Request struct {
 	// InText is set if the parts are words of the message, and InMetadata if the line lacks any of them.
 	InText     bool
 	InMetadata bool
-
-	// ofLine is the request of the line alone. Its text may have a duration.
-	ofLine logline.Request
 }
 
 // String returns the method, the path and the status.
@@ -68,7 +67,7 @@ func (e *Entry) findRequest() *Request {
 	reader := readers.Get().(*logline.Reader)
 	defer readers.Put(reader)
 	r := &Request{}
-	ofLine, inLine := reader.Request(bytesOf(e.line), logline.Duration)
+	ofLine, inLine := reader.Request(bytesOf(e.line), logline.Path)
 	ofFields := ranking.Partial()
 	// One part alone could be anything, such as the path of a file.
 	hasTwoParts := ofFields.Method != nil && (ofFields.Path != nil || ofFields.Status != 0)
@@ -79,7 +78,6 @@ func (e *Entry) findRequest() *Request {
 		r = requestOf(&ofFields)
 	}
 
-	r.ofLine = logline.Request{Duration: ofLine.Duration, HasDuration: ofLine.HasDuration, InText: ofLine.InText}
 	for _, f := range taken {
 		if slices.Contains([]string{r.Method, r.Path, r.Status}, f.Value) && !slices.Contains(r.Fields, f.Name) {
 			r.Fields = append(r.Fields, f.Name)
@@ -94,18 +92,35 @@ type Duration struct {
 	// Name is that of the field, if there is one. Value is the duration as it is written there.
 	Name  string
 	Value string
+	// Latency has no texts of its own.
 	logline.Latency
 }
 
-// Duration returns the duration in the text, or else that of the field with the best name.
-func (e *Entry) Duration() (d Duration) {
-	for _, f := range e.fields {
-		if d.Add(bytesOf(f.Name), bytesOf(f.Value), f.rank >= asidePenalty) {
-			d.Name, d.Value = f.Name, f.Value
-		}
+// DurationOf returns the duration that a search compares, or else the value that it skips.
+func DurationOf(stream, metadata labels.Labels, line string) Duration {
+	reader := readers.Get().(*logline.Reader)
+	defer readers.Put(reader)
+	pairs := make([]model.Pair, 0, metadata.Len())
+	metadata.Range(func(l labels.Label) { pairs = append(pairs, model.Pair{Name: l.Name, Value: l.Value}) })
+
+	l := reader.Latency(stream, pairs, bytesOf(line))
+	if l.Source == logline.NoUnit {
+		return Duration{}
 	}
-	if d.Complete(bytesOf(e.line), &e.Request().ofLine) {
-		d.Name, d.Value = "", d.Length.String()
+	d := Duration{Name: string(l.Field), Value: string(l.Value), Latency: l}
+	d.Field, d.Latency.Value = nil, nil
+	if d.Name == "" {
+		d.Value = time.Duration(l.In(time.Nanosecond)).String()
 	}
 	return d
+}
+
+// Duration is DurationOf for showing an entry. It leaves out a field of a printed object, unless that field is stated.
+func (e *Entry) Duration(stream labels.Labels) Duration {
+	d := DurationOf(stream, e.metadata, e.line)
+	isStated := stream.Has(logline.DurationFieldLabel) || e.metadata.Has(logline.DurationFieldLabel)
+	if d.Name == "" || isStated || slices.ContainsFunc(e.fields, func(f Field) bool { return f.Name == d.Name }) {
+		return d
+	}
+	return Duration{}
 }

@@ -9,13 +9,17 @@ import (
 )
 
 // extractField gives a label the first value that a search finds under the name of a field, or a conversion of it. It
-// knows neither levels, services, {{request}} nor the rounding of {{number}}.
+// knows neither levels, services, {{request}}, {{timeunit}} nor the rounding of {{number}}.
 func (l *Line) extractField(st *syntax.Extract) {
 	name := searchexpr.NameOf(st.Name)
 	if st.Request || name.Kind != searchexpr.Field || (st.Convert == syntax.ToNumber && st.Args != nil) {
 		panic("BUG: unknown stage " + st.String())
 	}
-	if values := l.valuesOf(&name); len(values) > 0 {
+	values := l.valuesOf(&name)
+	if name.IsDuration() && st.Convert != "" {
+		values = l.durationFor(st)
+	}
+	if len(values) > 0 {
 		if text := convertField(st, values); text != "" {
 			l.set(st.Label, text)
 		}

@@ -113,6 +113,12 @@ func (r Random) Entries(n int, begin int64, span time.Duration) []Entry {
 		if r.searches && m["level"] != "" && i%2 == 1 {
 			m["level"] = copiedLevels[m["level"]]
 		}
+		if r.searches && r.isTimed() && i%3 == 1 {
+			m["duration_unit"] = "s"
+			if i > 1 {
+				m["duration_field"] = "n"
+			}
+		}
 		streams[i] = labels.FromMap(m)
 	}
 	out := make([]Entry, n)

@@ -69,10 +69,16 @@ func (r Random) addDuration(e *Entry, withoutMetadata bool) {
 	switch kind := r.IntN(4); {
 	case kind == 0 && !withoutMetadata:
 		e.Metadata = append(e.Metadata, model.Pair{Name: name, Value: value})
+		if value == "250" {
+			e.Metadata = append(e.Metadata, model.Pair{Name: "duration_unit", Value: "s"})
+		}
 		slices.SortFunc(e.Metadata, func(a, b model.Pair) int { return strings.Compare(a.Name, b.Name) })
 	case strings.HasPrefix(e.Line, "{"):
 		e.Line = r.of(fmt.Sprintf(`{%q:%q}`, name, value), fmt.Sprintf(`{"meta":{%q:%q}}`, name, value),
 			fmt.Sprintf(`{"method":"GET","url":"/","status":200,%q:%q}`, name, value),
+			fmt.Sprintf(`{"level":"info","ts":1.5,%q:%q}`, name, value),
+			fmt.Sprintf(`{"time":"t","level":"INFO",%q:%q}`, name, value),
+			fmt.Sprintf(`{%q:%q,"request_time":2.5}`, name, value),
 			fmt.Sprintf(`{"a":[{%q:%q}]}`, name, value),
 			`{"error_severity":"LOG","message":"duration: 1801.7 ms"}`, `{"message":"duration: 1801.7 ms"}`)
 	case kind == 1 && !r.pure:

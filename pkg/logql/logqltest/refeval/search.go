@@ -60,6 +60,9 @@ type found struct {
 }
 
 func (l *Line) hasTerm(t *searchexpr.Term) bool {
+	if t.IsDuration() {
+		return l.hasDuration(t)
+	}
 	values := l.valuesOf(&t.Name)
 	switch t.Kind {
 	case searchexpr.StreamLabel:
@@ -92,7 +95,7 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 		return nonEmpty(label)
 	}
 	stored := l.metadata(name.Label)
-	if stored == "" && l.entry.Stream.Has(name.Key) {
+	if stored == "" && name.IsHiddenIn(l.entry.Stream) {
 		stored = l.metadata(name.Key)
 	}
 	if stored != "" {

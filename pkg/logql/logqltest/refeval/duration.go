@@ -1,0 +1,61 @@
+package refeval
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// Package logline says what the duration of an entry is. This file evaluates the terms and conversions of that name.
+
+func (l *Line) duration() logline.Latency {
+	return new(logline.Reader).Latency(l.entry.Stream, l.entry.Metadata, []byte(l.Text))
+}
+
+func (l *Line) hasDuration(t *searchexpr.Term) bool {
+	all := []logline.Latency{l.duration()}
+	if stated := logline.StatementOf(l.entry.Stream, l.entry.Metadata); all[0].Compound && stated.Field == "" {
+		for _, v := range l.valuesOf(&t.Name)[1:] {
+			element := logline.OwnLatency([]byte(v.text))
+			element.Restate(stated.Unit)
+			all = append(all, element)
+		}
+	}
+
+	for _, d := range all {
+		for _, test := range t.Tests {
+			text := string(d.AppendText(nil))
+			hasUnit := test.Bounds != nil && (test.Bounds[0].Unit == searchexpr.Duration || d.Source == logline.Stated)
+			if hasUnit && d.HasLength() {
+				text = strconv.FormatFloat(d.In(time.Nanosecond), 'f', 0, 64) + "ns"
+			}
+			if text != "" && passes(t, &test, found{text: text}) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// durationFor returns the value that {{number}}, {{bucket}} or {{unit}} convert.
+func (l *Line) durationFor(st *syntax.Extract) []found {
+	if d := l.duration(); st.In != 0 && d.HasLength() {
+		return nonEmpty(strconv.FormatFloat(d.In(st.In), 'g', -1, 64))
+	}
+	stream := labels.NewBuilder(l.entry.Stream).Del(logline.DurationUnitLabel, logline.DurationFieldLabel).Labels()
+	metadata := slices.DeleteFunc(slices.Clone(l.entry.Metadata), func(p model.Pair) bool {
+		return logline.NamesStatement(p.Name)
+	})
+	d := new(logline.Reader).Latency(stream, metadata, []byte(l.Text))
+	if st.In != 0 || d.Form == logline.Absent {
+		return nil
+	}
+	return nonEmpty(string(d.AppendText(nil)))
+}

@@ -1,0 +1,148 @@
+package search
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"logstore/internal/truncate"
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// This file has the notes on the names that stand outside of ordinary terms: in pipes, and around a subsearch.
+
+// use is what a search does with a field. Each use gets the notes of those before it, too.
+type use int
+
+const (
+	// usedAsTerm tests the field as a term does.
+	usedAsTerm use = iota
+	usesAllValues
+	usesFirstValue
+	usesNumber
+)
+
+// usesOf returns the fields of a part. taken are those whose values a subsearch takes.
+func usesOf(p *part, taken []string) map[string]use {
+	uses := map[string]use{}
+	add := func(u use, fields ...string) {
+		for _, field := range fields {
+			uses[field] = max(uses[field], u)
+		}
+	}
+	add(usesAllValues, taken...)
+	add(usesFirstValue, p.pipes.By...)
+	add(usesNumber, p.pipes.Histogram, p.pipes.SortBy)
+	nodes := slices.Clip(p.nodes)
+	for i := range p.pipes.Columns {
+		c := &p.pipes.Columns[i]
+		nodes = append(nodes, c.If...)
+		switch {
+		case c.Func == searchexpr.Count:
+			add(usedAsTerm, c.Field)
+		case c.ReadsNumbers():
+			add(usesNumber, c.Field)
+		default:
+			add(usesFirstValue, c.Field)
+		}
+	}
+	for _, n := range nodes {
+		for _, sub := range searchexpr.SubsearchesIn(n) {
+			add(usedAsTerm, sub.Name.Typed)
+		}
+	}
+	delete(uses, "")
+	return uses
+}
+
+// checkFields looks at the newest lines that have each field of a part.
+func (a *adviser) checkFields(p *part, taken []string) {
+	terms := slices.Clip(typed(a.search, a.search.Nodes))
+	uses := usesOf(p, taken)
+	for _, field := range slices.Sorted(maps.Keys(uses)) {
+		name := searchexpr.NameOf(strings.TrimPrefix(field, "@"))
+		lines := a.query(append(terms, searchexpr.Phrase(field)+":*")...)
+		sample := a.newest(withField(lines, valueLabel, field, syntax.ToValues), sampleLines)
+		if len(sample) == 0 && name.Kind == searchexpr.Field {
+			a.noteMissing(field)
+		}
+		if uses[field] >= usesFirstValue && slices.ContainsFunc(sample, hasSeveralValues) {
+			a.note("Some lines have several values of %s, and only the first counts.", searchexpr.Quote(field))
+		}
+
+		switch {
+		case name.Kind == searchexpr.Service && uses[field] > usedAsTerm:
+			a.checkOwnServices(terms, field)
+		case uses[field] == usesNumber && name.IsDuration():
+			a.checkDurations(a.lookups, terms, true)
+		case uses[field] == usesNumber:
+			a.checkSpacedUnits(&name, sample)
+		}
+	}
+}
+
+func (a *adviser) noteMissing(field string) {
+	a.note("None of these lines has the field %s.", searchexpr.Quote(field))
+	if near := nearest(field, a.names()); near != "" && near != field {
+		a.note("The name most like %s is %s.", searchexpr.Quote(field), searchexpr.Quote(near))
+	}
+}
+
+func hasSeveralValues(s engine.LogStream) bool {
+	values, _ := searchexpr.CutQuoted(s.Labels.Get(valueLabel))
+	return len(values) > 1
+}
+
+// checkSpacedUnits notes a unit that is not a part of its value, as in size=2 MB. To make it one would change the
+// numbers of stored rules.
+func (a *adviser) checkSpacedUnits(name *searchexpr.Name, sample engine.Streams) {
+	var reader logline.Reader
+	for _, entry := range (&serviceSample{streams: sample}).entries {
+		line, number, unit := []byte(entry.Line), "", ""
+		reader.Values(line, name.Key, func(f *logline.Field) bool {
+			number, unit = string(f.Value), string(logline.NextWord(line[f.To:]))
+			return false
+		})
+		if q, ok := searchexpr.ParseQuantity(number); ok && q.Unit == searchexpr.Plain && logline.IsUnit(unit) {
+			a.note("Some values of %s have a unit after a space, as in %q. Only the number is read, so values "+
+				"with different units are not comparable.", searchexpr.Quote(name.Typed), number+" "+unit)
+			return
+		}
+	}
+}
+
+// checkOwnServices notes the lines that name another service than their stream does. A term finds both, but a pipe
+// takes the stream's.
+func (a *adviser) checkOwnServices(terms []string, field string) {
+	samples, _ := a.sampleServices(a.lookups, terms) // The table is right without this note.
+	for _, spelled := range []string{"service", "service.name"} {
+		if own := otherService(samples, searchexpr.NameOf(spelled).Key); own != "" {
+			a.note("In a pipe, %s is the service of the stream. Some lines have their own %s, such as %q. "+
+				"Write %[2]s_extracted to use that field.", field, spelled, truncate.Prefix(own, 40))
+		}
+	}
+}
+
+// otherService returns a value of a key that differs from the service of its stream, or "".
+func otherService(samples []serviceSample, key string) string {
+	var reader logline.Reader
+	for i := range samples {
+		for stream, entry := range samples[i].entries {
+			own := entry.Metadata.Get(pipeline.LabelOf(stream, key))
+			reader.Values([]byte(entry.Line), key, func(f *logline.Field) bool {
+				if own == "" && !f.Object && !f.Aside {
+					own = string(f.Value)
+				}
+				return false
+			})
+			if own != "" && own != searchexpr.ServiceOf(stream) {
+				return own
+			}
+		}
+	}
+	return ""
+}

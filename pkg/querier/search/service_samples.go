@@ -1,0 +1,93 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// Each service writes its fields in its own way, so a search may misread the lines of some services and look complete.
+// One sample of all lines would show only the busiest services, so each service gets its own.
+
+const (
+	// maxServices bounds the services whose newest lines are read, and concurrentLookups those that are read at a time.
+	maxServices       = 50
+	concurrentLookups = 8
+	linesPerService   = 50
+)
+
+// serviceSample has the newest lines of a service. Their labels are categorized.
+type serviceSample struct {
+	name    string
+	streams engine.Streams
+}
+
+// entries yields each entry with the labels of its stream.
+func (s *serviceSample) entries(yield func(labels.Labels, *engine.LogEntry) bool) {
+	for _, stream := range s.streams {
+		for i := range stream.Entries {
+			if !yield(stream.Labels, &stream.Entries[i]) {
+				return
+			}
+		}
+	}
+}
+
+// sampleServices returns a sample of each service's lines that match some terms. Only the first maxServices have lines.
+func (a *adviser) sampleServices(look lookups, terms []string) ([]serviceSample, error) {
+	key := fmt.Sprint(look.interval, look.query(terms...))
+	if samples, ok := a.samples[key]; ok {
+		return samples, nil
+	}
+	services := look.labelValues(searchexpr.ServiceName)
+	if len(services) > maxServices {
+		services = look.busiestServices(terms)
+	}
+
+	samples := make([]serviceSample, len(services))
+	var group errgroup.Group
+	group.SetLimit(concurrentLookups)
+	for i, service := range services[:min(len(services), maxServices)] {
+		group.Go(func() error {
+			own := look
+			query := own.query(append(slices.Clip(terms), searchexpr.ServiceName+":"+searchexpr.Phrase(service))...)
+			req := engine.LogRequest{Direction: model.Backward, Limit: linesPerService, Categorize: true}
+			streams, _ := own.run(query, req).(engine.Streams)
+			samples[i] = serviceSample{service, streams}
+			return own.err
+		})
+	}
+	a.samples[key] = samples
+	return samples, group.Wait()
+}
+
+// busiestServices returns the services that have lines with some terms, those with the most lines first.
+func (l *lookups) busiestServices(terms []string) (services []string) {
+	if l.err != nil {
+		return nil
+	}
+	length, end := l.interval.End-l.interval.Start, l.interval.End
+	text := fmt.Sprintf("sort_desc(sum by (%s) (count_over_time(%s [%dns])))",
+		searchexpr.ServiceName, l.query(terms...), length)
+	expr, err := syntax.Parse(text)
+	var res engine.Result
+	if err == nil {
+		query := engine.Query{Text: text, Expr: expr, Start: end, End: end}
+		res, err = l.querier.Query(l.ctx, engine.MetricRequest{Query: query, Instant: true})
+	}
+	l.err = err
+	vector, _ := res.Value.(engine.Vector)
+	for _, series := range vector {
+		if name := series.Labels.Get(searchexpr.ServiceName); name != "" {
+			services = append(services, name)
+		}
+	}
+	return services
+}
