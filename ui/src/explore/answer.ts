@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { translate, LokiError, queryRange, searchTable, type Figure, type QueryParams, type Times } from '../api';
 import { isMetric, logPart, withWindow } from '../logql';
-import { chartable, chosen, isTable, loadChart } from '../search/pipes';
+import { chartable, fieldsOf, chosen, isTable, loadChart } from '../search/pipes';
 import { isPipe, levelsOf, logqlOf, searchOf, withLevels, withPipes, type Search } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { remember } from '../store';
@@ -77,10 +77,10 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
       setRun(null);
       if (!search?.terms.length || (await answer).answer.series.length) return;
       // The notes need lookups, so they follow the lines.
-      const advice = before?.search?.advice;
+      const advice = fieldsOf(search.pipes) === fieldsOf(before?.search?.pipes) ? before?.search?.advice : undefined;
       const { notes, suggestions } = advice ? { notes: advice, suggestions: [] } : await translate(query, start, end, signal, true).catch(() => search);
       signal.throwIfAborted();
-      Object.assign(search, { notes: [...new Set([...search.notes, ...notes])], suggestions, advice: search.pipes ? advice ?? [] : notes });
+      Object.assign(search, { notes: [...new Set([...search.notes, ...notes])], suggestions, advice: notes });
       setCounted((n) => n + 1);
     };
     load().catch((e) => { if (signal.aborted) return; setError(e.message ?? String(e)); setRun(null); });

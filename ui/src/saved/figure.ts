@@ -9,7 +9,7 @@ import { nameText } from '../search/write';
 export const queryOf = ({ logql, unit }: Figure, count: string, least = 0) =>
   unit !== 'ratio' ? logql : `100 * ${logql}${least > 1 ? ` and ${count} >= ${least}` : ''}`;
 
-const extraction = / \| label_format (\w+)=`\{\{(field|number) "([^"\\]+)"\}\}`/g;
+const extraction = / \| label_format (\w+)=`\{\{(field|value|number) "([^"\\]+)"(?: "s")?\}\}`/g;
 const aggregation = new RegExp(
   String.raw`(?<sum>sum\s*(?:by \((?<before>[\w, ]*)\)\s*)?\()?(?<op>\w+)\((?:(?<param>[\w.]+),)?` +
     String.raw`(?<selector>\{(?:${quoted}|[^}"])*\})(?: \| __search__=~(?<terms>${quoted}))?` +

@@ -42,6 +42,9 @@ function metricOf({ query, when, window = '5m', by = [], least }: Input, search:
     throw new Error('An alert needs one column and all its rows, as in | stats share(level>=error) by service.');
   }
   const numbers = when === 'none' || when === 'silent' ? count : queryOf(figures[0], count, Number(least));
+  // The threshold of a rule that names no unit is for bare numbers as they are written.
+  const unconverted = /\w+=`\{\{number "duration"\}\}` \| unwrap \w+/.exec(stored);
+  if (unconverted) return withWindow(numbers.replace(/\w+=`[^`]+ "s"\}\}` \| unwrap \w+/, unconverted[0]), window);
   // Without recent lines the store knows no unit, and a stored rule keeps its own.
   const [, label, field] = /(__value_[a-z]+)=`\{\{number "(.*?)"/.exec(stored) ?? [];
   return withWindow(label && field === figures[0].field ? numbers.replace(/\b__value\b/g, label) : numbers, window);

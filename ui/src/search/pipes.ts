@@ -82,3 +82,7 @@ export async function loadChart<T>(
   const which = steps.length ? 'first' : 'highest';
   return [found, cut ? [...warnings, `The chart has only the ${mostSeries} ${which} groups.`] : warnings];
 }
+
+// fieldsOf names the fields that pipes read. The store's notes on two searches differ only by these and the terms.
+export const fieldsOf = (pipes?: Pipes) =>
+  pipes && `${[pipes.groups.map((g) => g.name), pipes.figures.map((f) => f.text), pipes.histogram, pipes.sort_by]}`;

@@ -7,7 +7,7 @@ import { isSearch } from './terms';
 // the other terms.
 export interface Search extends Translation {
   text: string;
-  // advice has the notes on its terms alone, once they have come.
+  // advice has the notes on its terms and on the fields of its pipes, once they have come.
   advice?: string[];
 }
 

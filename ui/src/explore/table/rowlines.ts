@@ -4,6 +4,7 @@ import { logPart } from '../../logql';
 import { groupFilter } from '../../search/pipes';
 import { type Search, withPipes } from '../../search/refine';
 import { labelTerm, nameText } from '../../search/write';
+import { unitNamed } from '../charts/measure';
 import { counted, loadNumber } from './groups';
 
 // linesOfRow returns a search if that finds exactly the lines, and else LogQL. A term may find more, because a line
@@ -11,7 +12,7 @@ import { counted, loadNumber } from './groups';
 // histogram.
 export async function linesOfRow({ terms, pipes }: Search, row: Cell[], times: Times, columns: Column[] = []) {
   const { groups, histogram, count } = pipes!;
-  const unit = columns[0]?.unit === 'seconds' ? 's' : '';
+  const unit = columns[0]?.unit.endsWith('seconds') ? unitNamed(columns[0].unit) : '';
   const own = histogram
     ? [`${nameText(histogram)}:[${row[0]}${unit} TO ${row[1]}${unit}}`]
     : groups.map(({ name }, i) => labelTerm(nameText(name), String(row[i])));
