@@ -69,7 +69,10 @@ func TestDurationHasOneValue(t *testing.T) {
 		if flushed {
 			st.post(t, "/flush?wait=true", nil)
 		}
-		st.checkFirstPage(t, all, lines)
+		shown := st.firstPage(t)
+		for _, e := range all {
+			assert.InDelta(t, e.nanos, shown[e.service], 1, "first page: %v", lines[e.service])
+		}
 		st.checkMixture(t, all, 1e9)
 		for range 30 {
 			random.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
@@ -116,9 +119,9 @@ func (st *store) checkMixture(t *testing.T, mixture []timedEntry, bound float64)
 	require.ElementsMatch(t, slow, st.servicesIn(t, "/loki/api/v1/query", url.Values{"query": {rule}}), "alert")
 }
 
-// checkFirstPage compares the latency of each service. The page shows a number as it is written if its unit is in
-// doubt, and searches take such a number for milliseconds.
-func (st *store) checkFirstPage(t *testing.T, all []timedEntry, lines map[string]any) {
+// firstPage returns the highest latency of each service in nanoseconds. The page shows a number as it is written if its
+// unit is in doubt, and searches take such a number for milliseconds.
+func (st *store) firstPage(t *testing.T) map[string]float64 {
 	var page struct {
 		Services []struct {
 			Name    string
@@ -140,8 +143,26 @@ func (st *store) checkFirstPage(t *testing.T, all []timedEntry, lines map[string
 	for _, s := range page.Services {
 		shown[s.Name] = slices.Max(append(s.Latency.P95, 0)) * unitNanos[s.Latency.Unit]
 	}
-	for _, e := range all {
-		assert.InDelta(t, e.nanos, shown[e.service], 1, "first page: %v", lines[e.service])
+	return shown
+}
+
+func TestFirstPageReadsOneField(t *testing.T) {
+	t.Parallel()
+	const slog = `{"time":"t","level":"INFO","duration":%d}`
+	st := startStore(t)
+	for _, c := range []struct{ service, unit, usual, rare string }{
+		{"text", "", "INFO done duration=2s", "INFO running elapsed=40m"},
+		{"stated", "s", "took=2", "elapsed=40m"},
+		{"slog", "", fmt.Sprintf(slog, 2_000_000_000), fmt.Sprintf(slog, 5863)},
+		{"step", "ms", "db_duration_ms=2000", "started"},
+		{"spaced", "", "INFO done duration=2 s", "INFO done duration=900 ms"},
+	} {
+		stream := pushStream{Stream: map[string]string{"service_name": c.service, "duration_unit": c.unit}}
+		for _, line := range []string{c.usual, c.usual, c.rare} {
+			stream.Values = append(stream.Values, []any{st.add(&section{}, &entry{}), line})
+		}
+		st.post(t, "/loki/api/v1/push", pushRequest{Streams: []pushStream{stream}})
+		assert.InDelta(t, 2e9, st.firstPage(t)[c.service], 1, c.service)
 	}
 }
 

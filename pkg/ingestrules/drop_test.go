@@ -65,6 +65,12 @@ func TestDropKeepsInferredDurations(t *testing.T) {
 	}
 
 	assert.Empty(t, stored(searching(t, Rule{Action: Drop}, "duration<1s OR ping"), "ping elapsed=3ms"))
+	bare := searching(t, Rule{Action: Drop}, "duration<1000000")
+	nanoseconds := model.Pair{Name: "duration_unit", Value: "ns"}
+	assert.Empty(t, stored(bare, "duration=5000", nanoseconds))
+	assert.NotEmpty(t, stored(bare, "duration=2000000000", nanoseconds))
+	assert.NotEmpty(t, stored(bare, "latency=2000000000", nanoseconds))
+
 	mask := searching(t, Rule{Action: Mask, Detect: []string{"email"}}, "duration<1s")
 	assert.Equal(t, "[masked] took=3ms", stored(mask, "ann@example.org took=3ms"))
 	assert.Empty(t, mask.Cautions)

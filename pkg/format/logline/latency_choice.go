@@ -56,12 +56,12 @@ func (c *candidate) outranks(earlier *candidate) bool {
 // isStepBeside reports whether another field of a request shows that the candidate is only one of its steps. No step
 // is longer than the whole, but the other field may measure something else. So the name must suggest a step, too.
 func (c *candidate) isStepBeside(other *candidate) bool {
-	if c.HasUnit() != other.HasUnit() || (!other.HasUnit() && other.Number >= manyMilliseconds) {
+	if c.HasUnit() != other.HasUnit() || (!other.HasUnit() && other.Number >= ManyMilliseconds) {
 		return false
 	}
 	// Load balancers name their steps alike, as in request_duration and response_duration.
 	isSibling := c.name.ofRequest && bytes.Equal(afterFirstWord(c.Field), afterFirstWord(other.Field))
-	mayBeStep := c.IsStep || c.name.ofProcessing || isSibling
+	mayBeStep := c.IsStep || (isSibling && (c.name.ofProcessing || !other.IsStep))
 	return mayBeStep && other.In(time.Nanosecond) > c.In(time.Nanosecond)
 }
 
@@ -150,7 +150,7 @@ func (cs *candidates) choose(line []byte, inRequest bool, stated time.Duration) 
 func (c *candidate) mayBeMilliseconds(line []byte, inRequest bool, step *candidate) bool {
 	suggestsOtherUnit := c.lacksFraction() || nanosecondsMark(c.Field) != "" || isOfSlog(line)
 	switch {
-	case c.IsStep || suggestsOtherUnit || c.Number >= manyMilliseconds:
+	case c.IsStep || suggestsOtherUnit || c.Number >= ManyMilliseconds:
 		return false
 	case step != nil:
 		return c.name.ofRequest && c.Number >= step.In(time.Millisecond)

@@ -62,6 +62,8 @@ func TestDefaultUnits(t *testing.T) {
 		`{REQ,"request_duration":0,"response_duration":2400}`, "2.4s assumed",
 		`{REQ,"db_duration_ms":3,"view_duration_ms":40}`, "40ms written",
 		`{REQ,"responseTime":40,"video_duration":5400}`, "40ms assumed",
+		`{REQ,"request_duration":40,"session_duration":5400}`, "40ms assumed",
+		`{REQ,"processing_time_ms":40,"session_duration_ms":5400}`, "40ms written",
 
 		`--> GET /a 200 2,401ms 15b`, "2.401s written",
 		`GET /a 200 2,401.5 ms`, "2.4015s written",

@@ -11,9 +11,9 @@ import (
 // alter the answers of stored rules, and the label duration_unit serves every other program.
 
 const (
-	// manyMilliseconds is the least bare number that is skipped under another name than duration. It would be over a
+	// ManyMilliseconds is the least bare number that is skipped under another name than duration. It would be over a
 	// quarter of an hour, and is far more often Go's nanoseconds.
-	manyMilliseconds = 1e6
+	ManyMilliseconds = 1e6
 	// leastNanoseconds is the least integer that counts nanoseconds in the JSON of slog. Many programs pass that
 	// logger their milliseconds.
 	leastNanoseconds = 100_000

@@ -62,7 +62,12 @@ func (t *term) isCertain(cpu *cpupool.Slot, l logline.Latency, accepted bool) bo
 	case l.IsStep:
 		return l.Origin == logline.OtherField // Outside of a request, the field measures something else.
 	case l.Source == logline.Stated:
-		return true
+		// A bare bound may be meant in the stated unit or in milliseconds.
+		written, converted := l, l
+		written.Form, converted.Form = logline.AsWritten, logline.InSeconds
+		isBare := func(test valueTest) bool { return test.Bounds != nil && test.Bounds[0].Unit == searchexpr.Plain }
+		return !slices.ContainsFunc(t.tests, isBare) ||
+			t.acceptsDuration(cpu, &written) == t.acceptsDuration(cpu, &converted)
 	case l.Origin != logline.OwnField:
 		return l.IsPartOfRequest()
 	case l.Form == logline.InSeconds:
@@ -92,11 +97,11 @@ func (t *term) acceptsDuration(cpu *cpupool.Slot, l *logline.Latency) bool {
 	return false
 }
 
-// isWithin compares a duration with a bound. Two bare numbers are compared as they are written, unless the entry states
-// its unit. Any other bare bound means milliseconds.
+// isWithin compares a duration with a bound. Two bare numbers are compared as they are written, because stored rules
+// rely on that. Any other bare bound means milliseconds.
 func isWithin(l *logline.Latency, b searchexpr.Bound) bool {
 	q := searchexpr.Quantity{Value: l.In(time.Nanosecond), Unit: searchexpr.Duration}
-	if b.Unit != searchexpr.Duration && isUnstatedNumber(l) && l.Form == logline.AsWritten {
+	if b.Unit != searchexpr.Duration && (l.Bare || l.Spaced) && l.Form == logline.AsWritten {
 		q = searchexpr.Quantity{Value: l.Number}
 	}
 	return b.Holds(q, searchexpr.Scale{})

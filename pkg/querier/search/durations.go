@@ -19,6 +19,7 @@ type doubt int
 const (
 	unitAssumed doubt = iota
 	unitUnlikely
+	secondsUnlikely
 	unitUnknown
 	onlyStep
 	otherField
@@ -31,15 +32,16 @@ const (
 
 // doubtTexts has a sentence for each doubt, with a place for its services.
 var doubtTexts = [doubts]string{
-	unitAssumed:   "Durations without a unit are taken as milliseconds in %s.",
-	unitUnlikely:  "Durations without a unit are taken as milliseconds, which looks wrong, in %s.",
-	unitUnknown:   "Durations of an unknown unit are skipped in %s.",
-	onlyStep:      "The duration may be only one step of the request in %s.",
-	otherField:    "A field that may measure something else is skipped in %s.",
-	noStatedField: "None of the newest lines has a duration in the stated field in %s.",
-	noDuration:    "No duration is recognised in the newest lines of %s.",
-	invalidUnit:   "An invalid unit is ignored in %s.",
-	invalidField:  "An invalid field name is ignored in %s.",
+	unitAssumed:     "Durations without a unit are taken as milliseconds in %s.",
+	unitUnlikely:    "Durations without a unit are taken as milliseconds, which looks wrong, in %s.",
+	secondsUnlikely: "Durations without a unit are taken as seconds, which may be wrong, in %s.",
+	unitUnknown:     "Durations of an unknown unit are skipped in %s.",
+	onlyStep:        "The duration may be only one step of the request in %s.",
+	otherField:      "A field that may measure something else is skipped in %s.",
+	noStatedField:   "None of the newest lines has a duration in the stated field in %s.",
+	noDuration:      "No duration is recognised in the newest lines of %s.",
+	invalidUnit:     "An invalid unit is ignored in %s.",
+	invalidField:    "An invalid field name is ignored in %s.",
 }
 
 // remedies has one note for each label, with the doubts that the label settles.
@@ -48,7 +50,7 @@ var remedies = []struct {
 	advice string
 }{
 	{
-		[]doubt{invalidUnit, unitUnlikely, unitUnknown, unitAssumed},
+		[]doubt{invalidUnit, unitUnlikely, secondsUnlikely, unitUnknown, unitAssumed},
 		"To state the unit, set the label duration_unit to ns, us, ms or s.",
 	},
 	{
@@ -79,7 +81,7 @@ func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
 		}
 	}
 	if !usesUnits {
-		named[unitAssumed], named[unitUnlikely] = nil, nil
+		named[unitAssumed], named[unitUnlikely], named[secondsUnlikely] = nil, nil, nil
 	}
 	for _, remedy := range remedies {
 		var sentences []string
@@ -140,12 +142,17 @@ func judgeDurations(sample *serviceSample) map[doubt]string {
 			add(unitUnknown, d.Name, d.Value)
 		case !d.HasUnit():
 			add(unitAssumed, d.Name, d.Value)
+		case d.Source == logline.Known && d.Name != "":
+			add(secondsUnlikely, d.Name, d.Value)
 		}
 	}
 
 	if example, ok := found[unitAssumed]; ok && tally.InDoubt() {
 		found[unitUnlikely] = example
 		delete(found, unitAssumed)
+	}
+	if !tally.SecondsInDoubt() {
+		delete(found, secondsUnlikely)
 	}
 	if compared { // Most services also write lines that are not about their work.
 		delete(found, otherField)

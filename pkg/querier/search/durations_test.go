@@ -174,6 +174,7 @@ func TestStoredQueriesKeepTheirNumbers(t *testing.T) {
 	require.Equal(t, []float64{2.5, 900, 2400, 2500, 5000000}, highest("number", "n"))
 	require.Equal(t, []float64{0.002}, highest("field", "duration(n)"))
 	require.Equal(t, 0, s.count(s.translate("service:zap duration>3").LogQL))
+	require.Equal(t, 1, s.count(s.translate("service:stated duration>2000").LogQL))
 
 	require.Equal(t, "m/milliseconds [[900]]", s.cells("service:pino | stats max(duration) as m | where m>0.5s"))
 	require.Equal(t, "m/nanoseconds [[7000000]]", s.cells("service:slog | stats max(duration) as m | where m<1s"))

@@ -77,10 +77,11 @@ func (a *adviser) checkFields(p *part, taken []string) {
 		switch {
 		case name.Kind == searchexpr.Service && uses[field] > usedAsTerm:
 			a.checkOwnServices(terms, field)
-		case uses[field] == usesNumber && name.IsDuration():
-			a.checkDurations(a.lookups, terms, true)
 		case uses[field] == usesNumber:
 			a.checkSpacedUnits(&name, sample)
+			if name.IsDuration() {
+				a.checkDurations(a.lookups, terms, true)
+			}
 		}
 	}
 }
@@ -103,6 +104,9 @@ func (a *adviser) checkSpacedUnits(name *searchexpr.Name, sample engine.Streams)
 	var reader logline.Reader
 	for _, entry := range (&serviceSample{streams: sample}).entries {
 		line, number, unit := []byte(entry.Line), "", ""
+		if name.IsDuration() && logline.FormatOf(line) == logline.Text {
+			continue // There the unit is read.
+		}
 		reader.Values(line, name.Key, func(f *logline.Field) bool {
 			number, unit = string(f.Value), string(logline.NextWord(line[f.To:]))
 			return false

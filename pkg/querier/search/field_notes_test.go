@@ -43,6 +43,8 @@ func TestNotesOnMisreadFields(t *testing.T) {
 	s.add(serviceStream("unit", "duration_unit", "hours"), `duration=2`)
 	s.add(serviceStream("field", "duration_field", "D"), `duration=2`)
 	s.add(serviceStream("step"), `method=GET path=/ status=200 db_duration_ms=2`)
+	s.add(serviceStream("zap"), `{"level":"info","ts":1.5,"responseTime":12.5}`)
+	s.add(serviceStream("logfmt"), `level=info duration=2.5 s`)
 
 	for text, want := range map[string]string{
 		"docker | top service":   "Write service_extracted",
@@ -52,7 +54,12 @@ func TestNotesOnMisreadFields(t *testing.T) {
 		"text size>1B":           `as in "2 MB"`,
 		"unit | sort duration":   "An invalid unit is ignored in unit (duration_unit=hours).",
 		"field duration>1s":      "in the stated field in field (duration_field=D)",
-		"step duration<1s":       "only one step of the request in step (db_duration_ms=2)",
+		"zap duration>1s":        "as seconds, which may be wrong, in zap (responseTime=12.5)",
+		"logfmt duration>1s":     `as in "2.5 s"`,
+
+		"same | stats max(duration) as m | where m>500": "For milliseconds, write 500ms.",
+
+		"step duration<1s": "only one step of the request in step (db_duration_ms=2)",
 	} {
 		assert.Contains(t, strings.Join(s.notes("service_name:"+text), "\n"), want, text)
 	}

@@ -278,9 +278,7 @@ func (c *check) checkNumbers() {
 	var unread []string
 	typed := c.test.Bounds[len(c.test.Bounds)-1].Unit
 	newest, lines := c.glance().sampleWithLines(c.term.Typed, sampleLines, append(c.others, c.name()+":*")...)
-	if !c.term.IsDuration() {
-		c.checkSpacedUnits(&c.term.Name, lines)
-	}
+	c.checkSpacedUnits(&c.term.Name, lines)
 	for _, value := range append(newest, c.first.values[c.term.Typed]...) {
 		switch q, ok := searchexpr.ParseQuantity(value); {
 		case !ok && c.term.IsDuration() && logline.OwnLatency([]byte(value)).Source != logline.NoUnit:

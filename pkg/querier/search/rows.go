@@ -110,6 +110,12 @@ func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, err
 	isTime, isSize := c.Bound.Unit == searchexpr.Duration, c.Bound.Unit == searchexpr.Size
 	switch {
 	case c.Bound.Unit == searchexpr.Plain:
+		// Such a column changes to seconds as soon as one line has a unit.
+		const unlikelySeconds = 30
+		if isDuration(field) && unit == unitSeconds && c.Bound.Value >= unlikelySeconds {
+			r.out.note(fmt.Sprintf("In %s the number means seconds, the unit of that column. For milliseconds, "+
+				"write %sms.", r.out.text(c.Span), c.Text))
+		}
 	case unit == "" && slices.Contains(r.out.mixed, field):
 		return nil, syntax.NewError(r.out.search.Text, c.From, "the numbers of this column have different units",
 			"search one service at a time, or compare before the first |")

@@ -28,7 +28,8 @@ type gauge struct {
 	name   string
 	stages string
 	// unit is 0 if only the name can tell it.
-	unit time.Duration
+	unit      time.Duration
+	isAssumed bool
 	// final is set if no other field may take the place of this one.
 	final bool
 }
@@ -63,26 +64,37 @@ func (r *reader) gaugeOf(ctx context.Context, service string, fields []engine.Ca
 
 	durations, err := r.newestDurations(ctx, service, f.Name)
 	var tally logline.UnitTally
-	units := map[time.Duration]bool{}
+	known, assumed := map[time.Duration]int{}, 0
 	for _, d := range durations {
-		if d.HasLength() && d.Name == f.Name && d.Number != 0 {
-			g.unit, units[d.Unit] = d.Unit, true
-			tally.Add(&d.Latency)
+		if !d.HasLength() || d.Name != f.Name || d.Number == 0 {
+			continue
+		}
+		tally.Add(&d.Latency)
+		if d.HasUnit() {
+			g.unit = d.Unit
+			known[d.Unit]++
+		} else {
+			assumed++
 		}
 	}
-	if len(units) > 1 {
-		return inSeconds(f.Name), err
-	}
-	if tally.InDoubt() {
+	switch {
+	case len(known) > 1:
+		g = inSeconds(f.Name)
+	case known[g.unit] >= assumed: // The shortest nanoseconds of slog, for one, do not show their unit.
+	case tally.InDoubt():
 		g.unit = 0
+	default:
+		g.unit, g.isAssumed = time.Millisecond, true
 	}
 	return g, err
 }
 
 // statedGauge is gaugeOf for a service that has a label or metadata about its durations.
-func (r *reader) statedGauge(ctx context.Context, service string, fields []engine.CatalogueField) (gauge, error) {
+func (r *reader) statedGauge(
+	ctx context.Context, service string, fields []engine.CatalogueField, statesField bool,
+) (gauge, error) {
 	durations, err := r.newestDurations(ctx, service, logline.Duration.String())
-	if err != nil || len(durations) == 0 {
+	if err != nil || (len(durations) == 0 && statesField) {
 		return gauge{final: true}, err
 	}
 	counts := map[string]int{}
@@ -113,12 +125,13 @@ func (r *reader) newestDurations(ctx context.Context, service, field string) (ou
 	return out, err
 }
 
-// statingServices returns the services that have a label or metadata about their durations.
+// statingServices returns the services that have a label or metadata about their durations, and for each whether it
+// states the field.
 func (r *reader) statingServices(ctx context.Context, catalogue engine.Catalogue) (map[string]bool, error) {
 	stating := map[string]bool{}
 	for _, f := range catalogue.Fields {
 		if f.Source == "" && logline.NamesStatement(f.Name) {
-			stating[f.Group] = true
+			stating[f.Group] = stating[f.Group] || f.Name == logline.DurationFieldLabel
 		}
 	}
 	for _, label := range []string{logline.DurationUnitLabel, logline.DurationFieldLabel} {
@@ -130,7 +143,7 @@ func (r *reader) statingServices(ctx context.Context, catalogue engine.Catalogue
 			return nil, err
 		}
 		for _, name := range names {
-			stating[name] = true
+			stating[name] = stating[name] || label == logline.DurationFieldLabel
 		}
 	}
 	return stating, nil

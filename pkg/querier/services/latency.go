@@ -59,8 +59,8 @@ func (r *reader) addLatencies(ctx context.Context, names []string) error {
 	ofRequests := engine.CatalogueField{Name: logline.Duration.String(), Source: sourceRequest}
 	for _, source := range []func(string) (gauge, error){
 		func(name string) (gauge, error) {
-			if stating[name] {
-				return r.statedGauge(ctx, name, numbers[name])
+			if statesField, ok := stating[name]; ok {
+				return r.statedGauge(ctx, name, numbers[name], statesField)
 			}
 			return r.gaugeOf(ctx, name, numbers[name])
 		},
@@ -124,6 +124,9 @@ func (r *reader) measure(ctx context.Context, names []string, of func(string) (g
 			if s.Latency == nil {
 				s.Latency = &Latency{Name: g.name, Stages: g.stages, P95: make([]*float64, 2*r.steps())}
 				s.Latency.Unit = logline.SymbolOf(cmp.Or(g.unit, logline.UnitOf([]byte(g.name), v)))
+			}
+			if g.isAssumed && v >= logline.ManyMilliseconds {
+				s.Latency.Unit = ""
 			}
 			if !math.IsNaN(v) && !math.IsInf(v, 0) {
 				s.Latency.P95[step] = &v
