@@ -106,7 +106,8 @@ func (st *store) checkMixture(t *testing.T, mixture []timedEntry, bound float64)
 		outside := func(e timedEntry) bool {
 			return e.nanos < histogram.nanos(i, 0) || e.nanos >= histogram.nanos(i, 1)
 		}
-		require.Len(t, slices.DeleteFunc(slices.Clone(mixture), outside), int(row[2].(float64)), "%v in %v", mixture, row)
+		within := slices.DeleteFunc(slices.Clone(mixture), outside)
+		require.Len(t, within, int(row[2].(float64)), "%v in %v", mixture, row)
 		counted += row[2].(float64)
 	}
 	require.EqualValues(t, len(mixture), counted)

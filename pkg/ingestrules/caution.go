@@ -11,7 +11,7 @@ var widerNames = map[string]string{
 	"duration": "duration matches the field of that name, where a bare number counts as milliseconds, the " +
 		"duration of an HTTP request if it has a unit, and one that duration_unit or duration_field states; " +
 		"a line is kept if its duration is only inferred from another field's name or from a phrase",
-	"route": "route matches the field of that name, and in other lines the route or path of an HTTP request to any host",
+	"route": "route matches the field of that name, and in other lines the route or path of a request to any host",
 }
 
 // caution returns the warning for a drop rule that searches one of widerNames, and "" for any other rule.

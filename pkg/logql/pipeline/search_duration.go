@@ -65,7 +65,7 @@ func (t *term) isCertain(cpu *cpupool.Slot, l logline.Latency, accepted bool) bo
 		// A bare bound may be meant in the stated unit or in milliseconds.
 		written, converted := l, l
 		written.Form, converted.Form = logline.AsWritten, logline.InSeconds
-		isBare := func(test valueTest) bool { return test.Bounds != nil && test.Bounds[0].Unit == searchexpr.Plain }
+		isBare := func(test valueTest) bool { return len(test.Bounds) > 0 && test.Bounds[0].Unit == searchexpr.Plain }
 		return !slices.ContainsFunc(t.tests, isBare) ||
 			t.acceptsDuration(cpu, &written) == t.acceptsDuration(cpu, &converted)
 	case l.Origin != logline.OwnField:

@@ -72,7 +72,8 @@ func (c *Columnar) hasOwnValues(b *skipindex.Block) bool {
 	_, _, ok := mainParser(b)
 	for i := 0; ok && i < len(c.Columns); i++ {
 		a := c.Columns[i].answer
-		if a != nil && (a.kind == valueOfKey || a.kind == latencyOfLine) && logline.PartNamed(a.name) != logline.NoPart {
+		hasValues := a != nil && (a.kind == valueOfKey || a.kind == latencyOfLine)
+		if hasValues && logline.PartNamed(a.name) != logline.NoPart {
 			column, _ := storedAnswer(b, a.question)
 			ok = column != nil
 		}

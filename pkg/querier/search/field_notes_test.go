@@ -27,7 +27,8 @@ func TestMissingFieldGetsANoteInEachPlace(t *testing.T) {
 		"* | stats count_uniq(F)", "F:in(* | fields n)", "-F:in(* | fields n)", "n:in(* | fields F)",
 		"*:in(* | fields n, F)", "* | stats share(F:in(* | fields n))",
 	} {
-		assert.Contains(t, s.notes(strings.ReplaceAll(text, "F", "usr")), "None of these lines has the field usr.", text)
+		notes := s.notes(strings.ReplaceAll(text, "F", "usr"))
+		assert.Contains(t, notes, "None of these lines has the field usr.", text)
 		assert.NotContains(t, strings.Join(s.notes(strings.ReplaceAll(text, "F", "user")), ""), "None", text)
 	}
 }

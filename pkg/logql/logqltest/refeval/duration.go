@@ -32,7 +32,7 @@ func (l *Line) hasDuration(t *searchexpr.Term) bool {
 	for _, d := range all {
 		for _, test := range t.Tests {
 			text := string(d.AppendText(nil))
-			hasUnit := test.Bounds != nil && test.Bounds[0].Unit == searchexpr.Duration
+			hasUnit := len(test.Bounds) > 0 && test.Bounds[0].Unit == searchexpr.Duration
 			if hasUnit && d.HasLength() {
 				text = strconv.FormatFloat(d.In(time.Nanosecond), 'f', 0, 64) + "ns"
 			}
