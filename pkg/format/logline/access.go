@@ -49,7 +49,7 @@ func parseAccess(line []byte, last Part) (a Request, ok bool) {
 		return Request{}, false
 	}
 	a.InText = true
-	if last >= Client && a.Client == nil {
+	if last.includes(Client) && a.Client == nil {
 		a.Client = clientBefore(line[:start])
 	}
 	return a, true
@@ -151,7 +151,9 @@ func (a *Request) readAfter(b []byte, quoted bool, last Part) bool {
 	if a.Status = statusOf(bytes.TrimPrefix(field, []byte("status="))); a.Status == 0 {
 		return false
 	}
-	if last < Duration || a.readEnvoyDuration(b, i) {
+	// Envoy writes its client after the duration.
+	needsRest := last.includes(Duration) || last.includes(Client)
+	if !needsRest || a.readEnvoyDuration(b, i) || !last.includes(Duration) {
 		return true
 	}
 	a.readDuration(b, i, true)

@@ -2,6 +2,9 @@ package logline
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -40,5 +43,23 @@ func TestParseAccess(t *testing.T) {
 			}
 		}
 		assert.Equal(t, c.want, got, c.line)
+	}
+}
+
+// TestWantedPartAgainstPlain compares each part with that of the whole request, in lines that lose random words.
+func TestWantedPartAgainstPlain(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	lines := []string{`[2025-03-14T08:15:01.1Z] "GET /a/7 HTTP/1.1" 200 - 0 91 7 6 "192.0.2.9" "curl"`}
+	for _, c := range requests {
+		lines = append(lines, c.line)
+	}
+	for _, line := range slices.Repeat(lines, 20) {
+		words := slices.DeleteFunc(strings.Fields(line), func(string) bool { return random.IntN(20) == 0 })
+		drawn := []byte(strings.Join(words, " "))
+		whole, _ := new(Reader).Request(drawn, Parts)
+		for part := range Parts {
+			alone, _ := new(Reader).Request(drawn, part)
+			assert.Equal(t, whole.Append(nil, part), alone.Append(nil, part), "the %s differs in %s", part, drawn)
+		}
 	}
 }

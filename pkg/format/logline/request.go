@@ -6,6 +6,8 @@ import (
 	"math/bits"
 	"strconv"
 	"time"
+
+	"logstore/internal/shortcut"
 )
 
 // Request is the HTTP request that a line describes. It has a method, a path and a status. The other parts may be
@@ -59,6 +61,17 @@ var partNames = [Parts]string{
 
 // String returns the name by which users ask for the part.
 func (p Part) String() string { return partNames[p] }
+
+var wantedPartSwitch = shortcut.NewSwitch("wanted-part")
+
+// includes reports whether a request that is read up to the part p has another part. Tables are often grouped by Client
+// and Route, so these come only with the status, the method and the path.
+func (p Part) includes(other Part) bool {
+	if (p == Client || p == Route) && !wantedPartSwitch.Off() {
+		return other == p || other <= Path
+	}
+	return other <= p
+}
 
 // PartNamed is the inverse of Part.String. It returns NoPart for other names.
 func PartNamed(name string) Part {
@@ -115,7 +128,7 @@ func (a *Request) text(p Part) *[]byte {
 // Request returns the request of a line in any format, and reports whether the line has one. The request may stand in
 // the text, in fields with the usual names, or in the text of the line's message field.
 //
-// The parts after last are left out, which saves time.
+// The parts that last does not include may be left out, which saves time.
 func (r *Reader) Request(line []byte, last Part) (Request, bool) { return r.request(line, last, last) }
 
 // request is Request with another last part for a request in fields.

@@ -109,24 +109,24 @@ func unquoted(field []byte) []byte {
 // clientBefore returns the client in the text before a request. That is the host of the common format, or else the only
 // address. An address right before the method is the server's in the W3C format, so it does not count.
 func clientBefore(b []byte) []byte {
-	var address []byte
 	var last [4][]byte
-	addresses := 0
 	for field, i := nextField(b, 0); len(field) > 0 && string(field) != `"`; field, i = nextField(b, i) {
 		last = [4][]byte{last[1], last[2], last[3], field}
-		if found := addressIn(field); found != nil && skipBlanks(b, i) < len(b) {
-			address = found
-			addresses++
-		}
+	}
+	if at(last[3], 0) == '[' && (string(last[1]) == "-" || addressIn(last[0]) != nil) {
+		return last[0]
 	}
 
-	switch {
-	case at(last[3], 0) == '[' && (string(last[1]) == "-" || addressIn(last[0]) != nil):
-		return last[0]
-	case addresses == 1:
-		return address
+	var address []byte
+	for field, i := nextField(b, 0); len(field) > 0 && string(field) != `"`; field, i = nextField(b, i) {
+		if found := addressIn(field); found != nil && skipBlanks(b, i) < len(b) {
+			if address != nil {
+				return nil
+			}
+			address = found
+		}
 	}
-	return nil
+	return address
 }
 
 // addressIn returns the IP address that a field is, without its port, or nil.
