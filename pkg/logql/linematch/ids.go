@@ -10,13 +10,15 @@ import (
 type idMatcher struct {
 	ids     map[string]bool
 	lengths []int
+	// ngrams rules out most lines faster. It may be nil.
+	ngrams *ngramFilter
 }
 
 // ContainsID returns the filter for lines with one of some IDs, none of which is empty. An ID may be a counter, so no
 // letter or digit may follow it, and no digit may continue its first number. A letter may precede it, since colour
 // codes end in one.
 func ContainsID(ids []string) *Filter {
-	m := &idMatcher{ids: make(map[string]bool, len(ids))}
+	m := &idMatcher{ids: make(map[string]bool, len(ids)), ngrams: newNgramFilter(ids)}
 	for _, id := range ids {
 		m.ids[id] = true
 		m.lengths = append(m.lengths, len(id))
@@ -27,6 +29,9 @@ func ContainsID(ids []string) *Filter {
 }
 
 func (m *idMatcher) match(cpu *cpupool.Slot, line []byte) bool {
+	if m.ngrams != nil && !m.ngrams.match(cpu, line) {
+		return false
+	}
 	isDigit := func(i int) bool { return i >= 0 && line[i]-'0' <= 9 }
 	for _, length := range m.lengths {
 		if length > len(line) || !cpu.Work(len(line)) {

@@ -27,7 +27,7 @@ type clue struct {
 
 // withFilter sets the filter. Metadata of the names may hold the value in place of the line.
 func (c *clue) withFilter(names func(string) bool) *clue {
-	if hasText := linematch.ContainsAny(c.texts); hasText != nil {
+	if hasText := linematch.MayContainAny(c.texts); hasText != nil {
 		c.filter = &entryFilter{
 			text:     hasText,
 			verbatim: true,

@@ -1,0 +1,44 @@
+package search
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql/logqltest/difftest"
+)
+
+// TestLongListsAgainstPlain draws IDs of each length at each offset, also escaped and in metadata.
+func TestLongListsAgainstPlain(t *testing.T) {
+	for seed := range difftest.Seeds(t, "LOGSTORE_SEED", 8) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		s := newStore(t, storages[[]string{"memory", "chunks", "columns"}[seed%3]])
+		var want []int
+		shortest := 8 + random.IntN(20)
+		for range 240 {
+			id := fmt.Sprintf("7%016x%016x", random.Uint64(), random.Uint64())[:shortest+random.IntN(3)]
+			if random.IntN(2) == 0 {
+				s.add(serviceStream("api"), "id="+id)
+				want = append(want, int(s.entries))
+			}
+			switch padding := strings.Repeat("x", random.IntN(20)); random.IntN(4) {
+			case 0:
+				s.add(serviceStream("proxy"), padding, "id", id)
+			case 1:
+				s.add(serviceStream("proxy"), fmt.Sprintf(`{"a":%q,"id":"\u0037%s"}`, padding, id[1:]))
+			default:
+				s.add(serviceStream("proxy"), padding+" id="+id)
+			}
+		}
+
+		for _, name := range []string{"id", "*"} {
+			parsed, err := Parse("service:proxy " + name + ":in(service:api | fields id) | stats count()")
+			require.NoError(t, err)
+			require.NoError(t, parsed.Resolve(s.ctx, s.querier, s.interval))
+			require.Equal(t, want, s.find(parsed.LogQL), "a list finds other lines with seed %d", seed)
+		}
+	}
+}
