@@ -91,6 +91,7 @@ func (r *request) execSubexprs(ctx context.Context, p engine.MetricRequest, sube
 
 // execSubexpr runs the shards of a subexpression and joins their results, not yet divided.
 func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division) (engine.Matrix, []string, error) {
+	p.Unordered = false // Parts are merged and cached in the order of their labels.
 	if cut.held != nil && r.sendsSamples(*l) {
 		return r.execQuantile(ctx, l, p, cut)
 	}

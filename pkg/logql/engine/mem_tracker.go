@@ -79,6 +79,9 @@ func (a *memTracker) reload(b *chunk.Batch, s *blockplan.Step) error {
 	return nil
 }
 
+// MemoryAdvice ends the error of Hold.
+const MemoryAdvice = "consider aggregating by fewer labels, a longer step or a shorter time range"
+
 // Hold takes n bytes of Memory for what stays between the runs of a query, such as results. A negative number releases
 // them, which never fails.
 func (l *Limits) Hold(n int64) error {
@@ -88,8 +91,7 @@ func (l *Limits) Hold(n int64) error {
 	}
 	err := l.Memory.Take(n)
 	if errors.Is(err, membudget.ErrTooLarge) {
-		return queryErrorf(ErrMaxMemory, "%s (limit: %d bytes); consider aggregating by fewer labels, a longer step or a shorter time range",
-			ErrMaxMemory, l.Memory.Limit())
+		return queryErrorf(ErrMaxMemory, "%s (limit: %d bytes); %s", ErrMaxMemory, l.Memory.Limit(), MemoryAdvice)
 	}
 	return err
 }

@@ -100,7 +100,9 @@ func (e *evaluation) value(expr syntax.SampleExpr, m *matrix) (Value, error) {
 		m.keepFirst(e.q.cpu, limit+1) // one more shows whether the last one is a duplicate
 		inOrder = m.columns
 	}
-	m.sortByLabels(e.q.cpu)
+	if !e.req.Unordered {
+		m.sortByLabels(e.q.cpu)
+	}
 	for i := 1; i < len(m.columns); i++ {
 		if labels.Equal(m.columns[i].labels, m.columns[i-1].labels) {
 			return nil, queryErrorf(ErrDuplicateSeries, "the result has %s: %s", ErrDuplicateSeries, m.columns[i].labels)

@@ -91,6 +91,8 @@ type MetricRequest struct {
 	Rests bool
 	// Counts makes an average yield its sums and their counts (averages.go). It excludes a Checkpoint.
 	Counts bool
+	// Unordered allows any order of the series. It is for one aggregation, whose series cannot have equal labels.
+	Unordered bool
 	// Samples makes a quantile yield its samples (quantile_parts.go).
 	Samples bool
 }

@@ -3,8 +3,10 @@ package search
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"logstore/internal/english"
@@ -133,10 +135,23 @@ func (r *run) evaluate(expr syntax.SampleExpr) (_ engine.Vector, estimated bool,
 	}
 	// A window includes its end, but not its start. A log query has it the other way round.
 	query.Start, query.End = query.End-1, query.End-1
-	res, err := r.runner.Query(r.ctx, engine.MetricRequest{Query: query, Instant: true})
+	res, err := r.runner.Query(r.ctx, engine.MetricRequest{Query: query, Instant: true, Unordered: !topSwitch.Off()})
+	if errors.Is(err, engine.ErrMaxMemory) {
+		err = memoryError{err}
+	}
 	querier.Warn(r.ctx, res.Warnings...)
 	vector, _ := res.Value.(engine.Vector)
 	return vector, slices.ContainsFunc(res.Stats.Parts, func(p engine.PartStats) bool { return p.Estimated > 0 }), err
+}
+
+// memoryError replaces the engine's advice, because a search has neither labels nor a step.
+type memoryError struct{ error }
+
+func (e memoryError) Unwrap() error { return e.error }
+
+func (e memoryError) Error() string {
+	return strings.Replace(e.error.Error(), engine.MemoryAdvice, "a table holds all its groups, also for top and "+
+		"limit: group by a field with fewer values, add terms, or shorten the time range", 1)
 }
 
 // count returns the number of lines for each combination of the values of some labels.

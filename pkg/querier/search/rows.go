@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/internal/shortcut"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
@@ -53,9 +54,22 @@ func (r *Row) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// applySteps runs where, sort and limit.
+var topSwitch = shortcut.NewSwitch("select-top")
+
+// applySteps puts the rows into the order of their groups, and runs where, sort and limit.
 func (r *run) applySteps(table *Result) error {
-	for _, step := range r.pipes.Steps {
+	steps, limit := r.pipes.Steps, len(table.Rows)
+	var order []searchexpr.SortKey
+	// A ranking needs only its first rows, and the order of the groups only for ties.
+	if ranks := len(steps) > 1 && steps[0].Sort != nil && steps[1].Limit > 0; ranks && !topSwitch.Off() {
+		order, limit, steps = slices.Clone(steps[0].Sort), steps[1].Limit, steps[2:]
+	}
+	for i := range r.pipes.By {
+		order = append(order, searchexpr.SortKey{Column: i})
+	}
+	table.Rows = sorted(table.Rows, order, limit)
+
+	for _, step := range steps {
 		var tests []func(Row) bool
 		for _, c := range step.Where {
 			test, err := r.testOf(&c, table.Columns[c.Column].Unit)
@@ -69,7 +83,7 @@ func (r *run) applySteps(table *Result) error {
 		case step.Limit > 0:
 			table.Rows = table.Rows[:min(len(table.Rows), step.Limit)]
 		case step.Sort != nil:
-			table.Rows = sorted(table.Rows, step.Sort)
+			table.Rows = sorted(table.Rows, step.Sort, len(table.Rows))
 		default:
 			table.Rows = slices.DeleteFunc(table.Rows, func(row Row) bool {
 				decides := func(test func(Row) bool) bool { return test(row) == step.Any }
@@ -132,17 +146,13 @@ func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, err
 	}, nil
 }
 
-// sorted returns the rows in the order of some keys, and else in their present order. The result is not nil.
-func sorted(rows []Row, keys []searchexpr.SortKey) []Row {
+// sorted returns the first rows in the order of some keys, and else in their present order. The result is not nil.
+func sorted(rows []Row, keys []searchexpr.SortKey, limit int) []Row {
 	numbers := make([][]float64, len(keys))
 	for k, key := range keys {
 		numbers[k] = sortNumbers(rows, key)
 	}
-	order := make([]int, len(rows))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortFunc(order, func(a, b int) int {
+	order := firstIndexes(len(rows), limit, func(a, b int) int {
 		for k, key := range keys {
 			c := cmp.Compare(numbers[k][a], numbers[k][b])
 			if c == 0 && key.Column < len(rows[a].Group) {
@@ -158,11 +168,28 @@ func sorted(rows []Row, keys []searchexpr.SortKey) []Row {
 		return a - b
 	})
 
-	out := make([]Row, len(rows))
+	out := make([]Row, len(order))
 	for i, from := range order {
 		out[i] = rows[from]
 	}
 	return out
+}
+
+// firstIndexes returns the least of n indexes in their order, at most limit of them. It sorts whenever it holds twice
+// the limit, and then passes over each index that is not less than the last one that it has kept.
+func firstIndexes(n, limit int, compare func(a, b int) int) (first []int) {
+	last := -1
+	for i := range n {
+		if last < 0 || compare(i, last) < 0 {
+			first = append(first, i)
+		}
+		if len(first)/2 == limit || i == n-1 {
+			slices.SortFunc(first, compare)
+			first = first[:min(limit, len(first))]
+			last = first[len(first)-1]
+		}
+	}
+	return first
 }
 
 // sortNumbers returns the number by which each row is sorted. Missing figures come last in both directions. The values

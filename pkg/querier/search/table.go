@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"logstore/internal/decbuf"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
@@ -30,46 +29,7 @@ func (r *run) table() (out Result, err error) {
 	return out, err
 }
 
-// groups joins the results of several queries by the labels of their groups.
-type groups struct {
-	labels []string
-	// blank has the figures of a group that no query has a series for.
-	blank []float64
-	rows  []Row
-	byKey map[string]int
-	key   []byte
-	// grown is about the memory of the rows that no account has counted yet.
-	grown int64
-}
-
-// reserve makes room for the groups of the first result.
-func (g *groups) reserve(n int) {
-	if len(g.rows) == 0 {
-		g.rows, g.byKey = make([]Row, 0, n), make(map[string]int, n)
-	}
-}
-
-// figuresOf returns the figures in the row of a series, and adds that row if it is new.
-func (g *groups) figuresOf(s *engine.Series) []float64 {
-	g.key = g.key[:0]
-	for _, name := range g.labels {
-		g.key = decbuf.AppendString(g.key, s.Labels.Get(name))
-	}
-	i, ok := g.byKey[string(g.key)]
-	if !ok {
-		row := Row{Group: make([]string, len(g.labels)), Figures: slices.Clone(g.blank)}
-		for k, name := range g.labels {
-			row.Group[k] = s.Labels.Get(name)
-		}
-		i = len(g.rows)
-		g.byKey[string(g.key)], g.rows = i, append(g.rows, row)
-		const overhead = 128
-		g.grown += int64(overhead + 2*len(g.key) + 8*len(g.blank))
-	}
-	return g.rows[i].Figures
-}
-
-// stats runs the query of each column, and returns a row for each group, in the order of the groups.
+// stats runs the query of each column, and returns a row for each group, in any order.
 //
 // The count of all lines comes after all other counts. It has the groups for which no column has a value, and if late
 // lines arrive meanwhile, no other count has more lines than it has.
@@ -89,7 +49,6 @@ func (r *run) stats() (Result, error) {
 		}
 	}
 	if g.labels == nil {
-		g.reserve(1)
 		g.figuresOf(&engine.Series{})
 	}
 
@@ -125,11 +84,7 @@ func (r *run) stats() (Result, error) {
 		}
 		g.rows[k].Figures = cells[:total]
 	}
-	order := make([]searchexpr.SortKey, len(g.labels))
-	for i := range order {
-		order[i].Column = i
-	}
-	return Result{Columns: columns, Rows: sorted(g.rows, order)}, nil
+	return Result{Columns: columns, Rows: g.rows}, nil
 }
 
 // fill runs the query of figure i, and puts its values into the rows.
@@ -142,10 +97,7 @@ func (r *run) fill(g *groups, i int, f figure) error {
 		querier.Warn(r.ctx, fmt.Sprintf("the column %s is approximate, to about 1 %%, because its values do not fit "+
 			"into memory: shorten the time range for an exact one", searchexpr.Phrase(f.Name)))
 	}
-	g.reserve(len(vector))
-	for k := range vector {
-		g.figuresOf(&vector[k])[i] = vector[k].Points[0].V
-	}
+	g.set(i, vector)
 	return r.hold(g)
 }
 
@@ -190,7 +142,6 @@ func (r *run) findUnits(g *groups, figures []figure, columns []Column) (counted 
 			if err != nil {
 				return false, err
 			}
-			g.reserve(len(vector))
 			for k := 0; k < len(vector) && f.If == nil && !counted; k++ {
 				g.figuresOf(&vector[k])[len(figures)-1] += vector[k].Points[0].V
 			}
