@@ -27,7 +27,9 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if out.HasSubsearch() || out.Pipes().Written != nil {
+	// A client that asks only for notes has the result already, and the lookups need no values of a subsearch.
+	onlyNotes := r.Form.Get("lookups") == "only"
+	if !onlyNotes && (out.HasSubsearch() || out.Pipes().Written != nil) {
 		err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) error {
 			if err := out.Resolve(ctx, a.deps.Querier, interval); err != nil {
 				return err

@@ -170,14 +170,14 @@ export interface Translation { logql: string; notes: string[]; suggestions: stri
 // Pipes are those of a search, taken apart; see Description in pkg/querier/search. Their LogQL has a window of 5m.
 export interface Pipes {
   text: string; groups: Column[]; figures: Figure[]; count?: string; steps: { text: string; columns: string[]; descending?: boolean }[];
-  histogram?: string; sort_by?: string; descending?: boolean; limit?: number;
+  histogram?: string; sort_by?: string; descending?: boolean; limit?: number; resolved?: string;
 }
 export interface Column { name: string; unit: string; logql?: string; label?: string }
 export interface Figure extends Column { logql: string; text: string; field?: string }
 
-// translate asks for the LogQL of a search. LogQL comes back unchanged.
+// translate asks for the LogQL of a search. LogQL comes back unchanged. With lookups it asks only for notes.
 export const translate = (q: string, start: number, end: number, signal?: AbortSignal, lookups = false) =>
-  json<Translation>('/logstore/api/v1/search', { q, start: ns(start), end: ns(end), lookups: String(lookups), pipes: 'true' }, signal, 'Source=ui');
+  json<Translation>('/logstore/api/v1/search', { q, start: ns(start), end: ns(end), lookups: lookups ? 'only' : 'false', pipes: 'true' }, signal, 'Source=ui');
 
 export interface Times { start: number; end: number }
 export type Cell = string | number | null;

@@ -16,6 +16,9 @@ import (
 type Description struct {
 	// Text has all pipes, from the first bar on.
 	Text string `json:"text"`
+	// Resolved is the whole search with the values of its subsearches, if it has any. It gives the same table without
+	// running them again.
+	Resolved string `json:"resolved,omitempty"`
 	// Groups and Figures are the columns of stats or top. Count is the LogQL that counts all lines of each group.
 	Groups  []Column          `json:"groups"`
 	Figures []DescribedFigure `json:"figures"`
@@ -63,7 +66,13 @@ func (t *Translation) Describe(ctx context.Context, q Querier, interval model.In
 		Descending: p.pipes.Descending,
 		Limit:      p.pipes.Limit,
 	}
-	if t.Description = d; p.pipes.Columns == nil {
+	// A column without a name is named by its text, so a subsearch within the pipes stays as it is.
+	if t.HasSubsearch() {
+		all := &searchexpr.Node{Span: searchexpr.Span{To: len(t.search.Text)}, Children: p.nodes}
+		d.Resolved = t.resolved(all)
+	}
+	t.Description = d
+	if p.pipes.Columns == nil {
 		return nil
 	}
 	columns, figures, err := t.figuresOf(&p, window)

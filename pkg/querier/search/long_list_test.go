@@ -39,6 +39,10 @@ func TestLongListsAgainstPlain(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, parsed.Resolve(s.ctx, s.querier, s.interval))
 			require.Equal(t, want, s.find(parsed.LogQL), "a list finds other lines with seed %d", seed)
+
+			require.NoError(t, parsed.Describe(s.ctx, s.querier, s.interval))
+			require.NotContains(t, parsed.Description.Resolved, "in(")
+			require.EqualValues(t, len(want), s.table(parsed.Description.Resolved).Rows[0].Figures[0])
 		}
 	}
 }

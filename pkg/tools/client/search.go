@@ -18,12 +18,14 @@ type Translation struct {
 	Notes, Suggestions []string
 }
 
-// Search returns the LogQL of a search. With lookups, the notes also say what the lines of the time range lack.
+// Search returns the LogQL of a search. With lookups it returns only notes, which say what the lines of the time range
+// lack.
 func (c *Client) Search(ctx context.Context, text string, span TimeRange, lookups bool) (Translation, error) {
 	values := span.with()
 	values.Set("q", text) // also if it is empty
-	if !lookups {
-		values.Set("lookups", "false")
+	values.Set("lookups", "false")
+	if lookups {
+		values.Set("lookups", "only")
 	}
 	var out Translation
 	warned := map[string]bool{}

@@ -26,7 +26,7 @@ type subject struct {
 	// search is the argument if it was read as a search, and literal if it could have been but was not.
 	search  string
 	literal string
-	// advice has the notes on a search if they came with its result.
+	// advice has the notes on a search that came with its LogQL or its result.
 	advice *client.Translation
 	// namesAreLabels is set if names that a search would also look for in lines were taken for stream labels.
 	namesAreLabels bool
@@ -62,7 +62,7 @@ func (r *reading) linesOf(ctx context.Context, io *cli.IO, cl *client.Client, ar
 	if err != nil {
 		return "", err
 	}
-	r.subject.search = text
+	r.subject.search, r.subject.advice = text, &found
 	return r.readAs(io, text, found.LogQL), nil
 }
 
@@ -185,6 +185,8 @@ func (r *reading) noteArgument(ctx context.Context, io *cli.IO, cl *client.Clien
 		if err != nil {
 			io.Notef("cannot check the terms of the search: %v", err)
 		}
+		isKnown := func(note string) bool { return slices.Contains(found.Notes, note) }
+		checked.Notes = slices.Concat(found.Notes, slices.DeleteFunc(checked.Notes, isKnown))
 		found = &checked
 	}
 	if found == nil {

@@ -112,8 +112,8 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
 // loadPiped runs the pipes of a search, and gives the search the notes on their result.
 async function loadPiped(search: Search, asked: Times & { direction: string }, tags: string, signal: AbortSignal) {
   const limit = isTable(search.pipes) ? 200 : search.pipes!.limit ?? 100;
-  const table = await searchTable({ q: search.text, limit, direction: asked.direction }, asked, signal, tags);
-  search.notes = table.notes;
+  const table = await searchTable({ q: search.pipes!.resolved ?? search.text, limit, direction: asked.direction }, asked, signal, tags);
+  search.notes = search.pipes!.resolved ? [...new Set([...search.notes, ...table.notes])] : table.notes;
   return { table, left: false, answer: { kind: 'logs' as const, entries: table.entries, warnings: table.warnings, series: [], stats: {} } };
 }
 

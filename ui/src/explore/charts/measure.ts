@@ -34,7 +34,7 @@ function ofRange(node: SyntaxNode, fn: string, query: string): Unit {
   const conv = unwrap?.getChild('ConvOp')?.firstChild?.name, name = unwrap?.getChild('Identifier');
   const field = name ? query.slice(name.from, name.to) : '';
   // The duration that the page extracts from access logs is in seconds.
-  const own = field === 'duration' && !conv && /<duration>|request "duration"/.test(query) ? 's' : conv === 'BytesConv' ? 'B' : conv ? 's' : ofName(field);
+  const own = field === 'duration' && !conv && /<duration>|request "duration"|"duration" "s"/.test(query) ? 's' : conv === 'BytesConv' ? 'B' : conv ? 's' : ofName(field);
   if (fn === 'Rate' || fn === 'RateCounter') return own === 'B' ? 'B/s' : own ? '' : '/s';
   return /^(Sum|Avg|Min|Max|First|Last|Quantile|Stddev)OverTime$/.test(fn) ? own : '';
 }

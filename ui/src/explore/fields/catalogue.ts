@@ -65,6 +65,18 @@ export const pipeName = (field: Field) => fieldText(clicked(field));
 export const withParsers = (query: string, fields: Field[]) =>
   fields.flatMap((field) => field.sources.map((from) => ({ ...clicked(field), from }))).reduce(withParser, query);
 
+// asInPipes reads a part of a request as the pipes of a search do, so that a click on its figures finds the same column.
+// Outlines have the status, and a duration beside another field of that name must be the request's.
+export function asInPipes(log: string, field: Field): Field {
+  const { id, name, sources } = field;
+  if (`${sources}` !== 'access' || name === 'status' || id !== name || withoutSearches(log) !== selectorOf(log))
+    return field;
+  return {
+    ...field,
+    stage: name === 'duration' ? '| label_format duration=`{{number "duration" "s"}}`' : searched(name).stage,
+  };
+}
+
 export const withoutErrors = '| drop __error__, __error_details__';
 
 // withNumbers prepares a log query for a stage that reads a number and then drops the lines with errors. A line that

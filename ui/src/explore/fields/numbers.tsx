@@ -7,7 +7,7 @@ import { aggregate, type Figure, figures } from '../charts/figures';
 import { unitOf, written } from '../charts/measure';
 import { Note, useLoad, Waiting } from '../load';
 import { loadNumber, whole } from '../table/groups';
-import { type Field, pipeName, unwrapped } from './catalogue';
+import { asInPipes, type Field, pipeName, unwrapped } from './catalogue';
 import type { Acts } from './choices';
 import type { Scope } from './fieldpick';
 
@@ -25,7 +25,7 @@ interface Props {
 // Numbers summarizes a field over the whole time range, and shows the course of its p95. A click draws a figure.
 export function Numbers({ log, field, scope, acts, leave }: Props) {
   const { start, end } = scope;
-  const samples = unwrapped(log, field);
+  const samples = unwrapped(log, acts.terms ? asInPipes(log, field) : field);
   const query = (figure: Figure, range = '[$__step]') => aggregate(figure, `${samples} ${range}`);
   const loaded = useLoad(
     async (signal) => {

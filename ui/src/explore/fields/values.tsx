@@ -7,7 +7,7 @@ import { count, short } from '../../units';
 import { Note, useLoad, Waiting } from '../load';
 import { showTable } from '../table/address';
 import { counted, loadGroups, loadNumber } from '../table/groups';
-import { clicked, type Field, isGroup, isLabel, pipeName, withParsers } from './catalogue';
+import { asInPipes, clicked, type Field, isGroup, isLabel, pipeName, withParsers } from './catalogue';
 import type { Acts } from './choices';
 import type { Scope } from './fieldpick';
 
@@ -32,7 +32,7 @@ export async function countValues(log: string, field: Field, times: Times, signa
   const names = [field.name];
   const lines = isLabel(field)
     ? addMatcher(log, field.name, '!=', '')
-    : `${withParsers(log, [field])} | ${field.name}!=""`;
+    : `${withParsers(log, [asInPipes(log, field)])} | ${field.name}!=""`;
   const columns = {
     count: counted(lines, names, times),
     errors: counted(addFirst(lines, onlyErrors), names, times),
