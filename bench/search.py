@@ -2,7 +2,7 @@
 """Compares searches with hand-written LogQL on the recorded logs, and times the screens of the web page.
 
     search.py BINARY LOGS DIRECTORY [WORD FIELD]
-    search.py --pipes VICTORIALOGS BINARY LOGS DIRECTORY [TIMES]    (see --pipes --help)
+    search.py --pipes VICTORIALOGS BINARY MESSAGES    (see --pipes --help)
 
 WORD is a frequent word and FIELD a field, for logs other than the recorded ones. With them only the page is timed.
 
