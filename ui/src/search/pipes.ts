@@ -74,7 +74,8 @@ export async function loadChart<T>(
   } catch (error) {
     if (!/maximum number of series/.test((error as Error).message)) throw error;
   }
-  const q = steps.length ? text : `${text} | ${sortedBy([], column.name, true)[0].text}`;
+  const whole = pipes!.resolved ?? text;
+  const q = steps.length ? whole : `${whole} | ${sortedBy([], column.name, true)[0].text}`;
   const { rows, cut, warnings } = await searchTable({ q, limit: mostSeries }, times, signal);
   const extraction = logPart(count!)!.slice(logql.length);
   const filter = rows.map((row) => `(${groupFilter(groups, row)})`).join(' or ') || `${groups[0].label}!~".*"`;
