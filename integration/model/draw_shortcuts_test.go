@@ -91,8 +91,26 @@ func drawShortcuts(seed uint64) *History {
 	d := newDrawer(r, h)
 	d.add(Op{Kind: opSettle})
 	inTurn(seed, d.storedColumns, d.columnsOnDemand, d.largeBlocks)()
+	d.tiedBlocks()
 	h.Ops = d.ops
 	return h
+}
+
+// tiedBlocks pushes batches that each fill a small block, and begin with the last timestamp of the one before.
+func (d *drawer) tiedBlocks() {
+	const count = "sum(count_over_time({source=`words`} [10m]))"
+	d.add(Op{Kind: opSettle}, Op{Kind: opFlush, Members: d.all()})
+	var b *Batch
+	for minute := 1; minute <= 4; minute++ {
+		b = d.batch(tenants[1], shopWindow)
+		b.Content, b.Lines, b.Minute = contentWords, 10, minute
+		b.Tied, b.Shuffled, b.Edges = true, false, false
+		d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
+	}
+	d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
+	d.askShop(d.one(), b.Tenant, count)
+	d.add(Op{Kind: opFlush, Members: d.all()})
+	d.askShop(d.one(), b.Tenant, count)
 }
 
 // storedColumns asks the dashboards of a store whose skip indexes have columns.

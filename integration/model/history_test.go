@@ -95,6 +95,8 @@ type Batch struct {
 	Shuffled bool `json:",omitempty"`
 	// Edges puts the lines on the edges of ranges, or a nanosecond beside them. So many lines have equal timestamps.
 	Edges bool `json:",omitempty"`
+	// Tied gives the lines only two timestamps. The later one is the earlier one of the next Minute.
+	Tied bool `json:",omitempty"`
 	// Content is the kind of the lines (shop_test.go).
 	Content string `json:",omitempty"`
 	Twin    *Twin  `json:",omitempty"`

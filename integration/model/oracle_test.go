@@ -164,6 +164,9 @@ func (o *oracle) linesOf(b *Batch) []*line {
 		unique := time.Duration(2+r.IntN(996))*time.Millisecond + time.Duration(seed*maxBatch+i)
 		e := nextEntry()
 		e.Timestamp = at.Add(unique).UnixNano()
+		if b.Tied {
+			e.Timestamp = []time.Time{from, to}[i%2].Add(time.Second).UnixNano()
+		}
 		if b.Edges {
 			// Another batch may have the same entry on the edge. No batch becomes empty for that.
 			edge := o.onEdge(r, e, b, lines)

@@ -34,9 +34,11 @@ func (a *appender) appendBatchLocked(
 	s *stream, id uint64, r entryBatch, data []byte, seg uint64, now int64, pairs *[]model.Pair,
 ) {
 	p := a.openLocked(s, id, r.Oldest, r.Newest, now)
-	if a.bounds.shouldCutBlockLocked(p, r.Newest) && a.endBlockLocked(p, r.Newest) {
+	rest, full := a.endBlockAtBatchLocked(p, &r, data, pairs)
+	// The logs record flushes by whole batches, so a full chunk that has taken a part of the batch takes all of it.
+	if full && len(rest) == len(data) {
 		a.sealer.closeChunkLocked(p, reasonFull)
-		p = a.openLocked(s, id, r.Oldest, r.Newest, now)
+		p, full = a.openLocked(s, id, r.Oldest, r.Newest, now), false
 	}
 	p.verbatim = p.verbatim && isVerbatimBatch(r.Kind(), data, pairs)
 	p.attributed = p.attributed || r.attributed
@@ -52,7 +54,7 @@ func (a *appender) appendBatchLocked(
 			p.position.endReplay(p.b.Blocks())
 		}
 		a.beforeBatchLocked(p, r.Kind())
-		if err := appendBatch(p.b, r.Kind(), data, pairs); err != nil {
+		if err := appendBatch(p.b, r.Kind(), rest, pairs); err != nil {
 			// The push was encoded by this process, or its checksum was valid.
 			a.log.Error("BUG: cannot append logged batch", "stream", s.labels.String(), "err", err)
 			a.metrics.lostBatches.Inc()
@@ -64,6 +66,9 @@ func (a *appender) appendBatchLocked(
 	p.first, p.last = min(p.first, r.Oldest), max(p.last, r.Newest)
 	p.size += len(data)
 	a.appendedLocked(p, now)
+	if full && p.state == chunkOpen {
+		a.sealer.closeChunkLocked(p, reasonFull)
+	}
 }
 
 // appendChunkLocked appends the entries of c to p.
@@ -72,6 +77,9 @@ func (a *appender) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 	it := chunk.Iterate(c)
 	defer it.Close()
 	for it.Next() {
+		if p.b.ShouldCutBefore(it.Timestamp(), a.cfg.BlockSize) {
+			a.sealer.cutLocked(p)
+		}
 		meta := it.Metadata()
 		if len(meta) > 0 {
 			a.beforeBatchLocked(p, writeapi.KindWithMetadata)
@@ -85,9 +93,6 @@ func (a *appender) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 		}
 		p.summaries.restoredEntry(it, &scratch)
 		entries++
-		if p.b.HeadSize() >= p.b.BlockSize(a.cfg.BlockSize) {
-			a.sealer.cutLocked(p)
-		}
 	}
 	if err := it.Err(); err != nil {
 		a.log.Error("cannot read checkpoint to its end", "stream", p.stream.labels.String(), "err", err)
@@ -114,7 +119,7 @@ func (a *appender) appendedLocked(p *memChunk, now int64) {
 		if p.size >= 4*a.cfg.TargetSize {
 			a.sealer.closeChunkLocked(p, reasonFull)
 		}
-	case p.b.HeadSize() >= p.b.BlockSize(a.cfg.BlockSize):
+	case p.b.ShouldCut(a.cfg.BlockSize):
 		if a.endBlockLocked(p, p.last) {
 			a.sealer.closeChunkLocked(p, reasonFull)
 		}

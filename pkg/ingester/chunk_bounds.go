@@ -74,10 +74,14 @@ func passes(from, to, span int64) bool {
 	return from>>k < to>>k
 }
 
-// shouldCutBlockLocked reports whether the head block of a chunk must be cut before a batch with this newest timestamp.
+// shouldCutBlockLocked reports whether the head block of a chunk is due to be cut at a batch with this newest
+// timestamp. A head block that is full already has waited for ties.
 func (b *chunkBounds) shouldCutBlockLocked(p *memChunk, newest int64) bool {
-	return p.b != nil && p.b.HeadSize() >= p.b.BlockSize(b.cfg.BlockSize)*3/4 &&
-		passes(p.last, newest, p.last-p.blockStart)
+	if p.b == nil {
+		return false
+	}
+	size, limit := p.b.HeadSize(), p.b.BlockSize(b.cfg.BlockSize)
+	return size >= limit || size >= limit*3/4 && passes(p.last, newest, p.last-p.blockStart)
 }
 
 // isFullLocked reports whether the chunk has its target size, or three quarters of it and the last block passes a

@@ -57,9 +57,9 @@ func (a *appender) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 	p.withMetadata = p.version >= chunk.Version4
 	small, shared := p.small, p.smallShared
 	p.small, p.smallShared, p.smallEntries, p.smallMarks = nil, false, 0, nil
-	admit := func(kind byte, _ []byte) bool {
+	admit := func(kind byte, batch []byte) []byte {
 		a.beforeBatchLocked(p, kind)
-		return true
+		return batch
 	}
 	if err := appendSmallBatches(p.b, small, pairs, admit); err != nil {
 		a.log.Error("BUG: cannot read back batch", "stream", p.stream.labels.String(), "err", err)
@@ -71,19 +71,17 @@ func (a *appender) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 }
 
 // appendSmallBatches appends the encoded batches of a small chunk to a builder. admit is called before each batch, and
-// says whether it is appended.
+// returns the entries of it that are to be appended.
 func appendSmallBatches(
-	b *chunk.Builder, data []byte, pairs *[]model.Pair, admit func(kind byte, batch []byte) bool,
+	b *chunk.Builder, data []byte, pairs *[]model.Pair, admit func(kind byte, batch []byte) []byte,
 ) error {
 	for len(data) > 0 {
 		kind, run, rest, err := readSmallBatch(data)
 		if err != nil {
 			return err
 		}
-		if admit(kind, run) {
-			if err := appendBatch(b, kind, run, pairs); err != nil {
-				return err
-			}
+		if err := appendBatch(b, kind, admit(kind, run), pairs); err != nil {
+			return err
 		}
 		data = rest
 	}

@@ -85,15 +85,21 @@ func (p *memChunk) assembleBlocks(
 	b := chunk.NewBuilder(p.version)
 	withMetadata := p.version >= chunk.Version4
 	var pairs []model.Pair
-	admit := func(kind byte, batch []byte) bool {
+	admit := func(kind byte, batch []byte) []byte {
 		if within != allTime && !hasEntryWithin(kind, batch, within, &pairs) {
-			return false
+			return nil
 		}
-		if b.HeadSize() >= blockSize || kind == writeapi.KindWithMetadata && !withMetadata {
+		if kind == writeapi.KindWithMetadata && !withMetadata {
 			b.Cut()
-			withMetadata = withMetadata || kind == writeapi.KindWithMetadata
+			withMetadata = true
 		}
-		return true
+		if b.HeadSize() >= blockSize {
+			batch = appendTies(b, blockSize, kind, batch, &pairs)
+			if len(batch) > 0 {
+				b.Cut()
+			}
+		}
+		return batch
 	}
 
 	reader := fragmentReaders.Get().(*fragmentReader)

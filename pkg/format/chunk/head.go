@@ -20,6 +20,8 @@ type head struct {
 	pairs bool
 	// ascending is set if the timestamps ascend strictly.
 	ascending bool
+	// tied is set if two consecutive entries have the same timestamp.
+	tied bool
 	// shared is set if a reader may hold the buffer.
 	shared bool
 	// sampled is set after Builder.BlockSize has decided whether the block grows.
@@ -34,6 +36,7 @@ func newHead(pairs bool) head {
 func (h *head) count(ts int64, size int) {
 	if ts <= h.last && h.entries > 0 {
 		h.ascending = false
+		h.tied = h.tied || ts == h.last
 	}
 	h.min, h.max, h.last = min(h.min, ts), max(h.max, ts), ts
 	h.entries++

@@ -191,7 +191,7 @@ func Merge(opts MergeOptions, chunks ...*Chunk) (*Builder, error) {
 		if ts < opts.First || ts > opts.Last || opts.Keep != nil && !opts.Keep(ts, it.Line(), it.Metadata()) {
 			continue
 		}
-		if b.HeadSize() >= b.BlockSize(opts.BlockSize) {
+		if b.ShouldCutBefore(ts, opts.BlockSize) {
 			b.Cut()
 		}
 		if err := b.Append(ts, it.Line(), it.stored()); err != nil {
