@@ -288,6 +288,30 @@ def ages_load(run: Run, args: argparse.Namespace) -> None:
     measure(store, "ages, cold", "time-bounds", questions, cold=True)
 
 
+def seconds_load(run: Run, args: argparse.Namespace) -> None:
+    """A busy stream in whole seconds. The switch acts on pushes, so each of its positions gets a stream of its own."""
+    if args.only and "block-ties" not in args.only:
+        return
+    store, end = Switchable(run, args), int(time.time()) // 60 * 60
+    store.start()
+    times = sorted(rng.randrange(end - 1800, end) * SECOND for _ in range(360_000 * args.scale))
+    entries = [encode_entry((ts, dashboard_lines.service(ts))) for ts in times]
+    costs, answers = [], []
+    for app, switches in ("on", []), ("off", ["block-ties"]):
+        store.switch_off(switches)
+        stream = label_text({"app": app})
+        for first in range(0, len(entries), 250):
+            store.push(encode_streams([(stream, entries[first:first + 250])]))
+        store.flush()
+        count = Question("total of lines", "number", HOUR, f"sum(count_over_time({stream} [1h]))", "")
+        rounds = [store.cost_of(functools.partial(store.answer, count, end)) for _ in range(args.rounds)]
+        costs.append({count.name: Cost(*map(statistics.median, zip(*(cost for cost, _ in rounds))))})
+        answers.append(rounds[0][1]())
+    if answers[0] != answers[1]:
+        sys.exit("seconds: the answer differs without block-ties")
+    print_rows("block-ties | seconds", costs[0], costs[1], args.all)
+
+
 LOADS = {
     "cluster": cluster_load,
     "recent": recent_load,
@@ -296,6 +320,7 @@ LOADS = {
     "export": export_load,
     "weeks": weeks_load,
     "ages": ages_load,
+    "seconds": seconds_load,
 }
 
 
