@@ -15,12 +15,14 @@ const (
 	maxStride  = 16
 )
 
-// ngramFilter keeps each line that has one of many long texts, and few other lines. It is a Bloom filter of the n-grams
+// ngramFilter keeps each line that has one of many long texts, and few other lines. It is a set of the n-grams
 // at the first stride offsets of each text. Wherever a text stands in a line, one of these offsets falls on a multiple
 // of the stride, so only those places of the line are looked up.
 type ngramFilter struct {
 	stride int
-	// words has a length that is a power of two, and shift makes an index of a hash.
+	// ngrams is exact, because a false positive in the fixed text of a format would keep every line.
+	ngrams map[uint64]struct{}
+	// words is a Bloom filter that answers most lookups. shift makes an index of a hash.
 	words []uint64
 	shift int
 }
@@ -37,18 +39,21 @@ func newNgramFilter(texts []string) *ngramFilter {
 	// With a word for each n-gram, about one lookup in a thousand is a false positive.
 	size := bits.Len(uint(len(texts) * stride))
 	f := &ngramFilter{stride: stride, words: make([]uint64, 1<<size), shift: 64 - size}
+	f.ngrams = make(map[uint64]struct{}, len(texts)*stride)
 	for _, text := range texts {
 		for i := range stride {
-			word, mask := f.placeOf([]byte(text[i : i+ngramBytes]))
+			ngram := binary.LittleEndian.Uint64([]byte(text[i : i+ngramBytes]))
+			f.ngrams[ngram] = struct{}{}
+			word, mask := f.placeOf(ngram)
 			*word |= mask
 		}
 	}
 	return f
 }
 
-func (f *ngramFilter) placeOf(ngram []byte) (word *uint64, mask uint64) {
+func (f *ngramFilter) placeOf(ngram uint64) (word *uint64, mask uint64) {
 	const goldenRatio = 0x9e3779b97f4a7c15
-	high, low := bits.Mul64(binary.LittleEndian.Uint64(ngram), goldenRatio)
+	high, low := bits.Mul64(ngram, goldenRatio)
 	return &f.words[low>>f.shift], 1<<(high&63) | 1<<(high>>6&63)
 }
 
@@ -57,7 +62,11 @@ func (f *ngramFilter) match(cpu *cpupool.Slot, line []byte) bool {
 		return false
 	}
 	for i := 0; i+ngramBytes <= len(line); i += f.stride {
-		if word, mask := f.placeOf(line[i:]); *word&mask == mask {
+		ngram := binary.LittleEndian.Uint64(line[i:])
+		if word, mask := f.placeOf(ngram); *word&mask != mask {
+			continue
+		}
+		if _, ok := f.ngrams[ngram]; ok {
 			return true
 		}
 	}
