@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"math"
 	"slices"
 	"strconv"
 
@@ -46,9 +47,27 @@ func appendExtracted(dst []byte, st *syntax.Extract, v float64) []byte {
 	return strconv.AppendFloat(dst, v, 'g', -1, 64)
 }
 
-// roundDown returns the greatest number of so many significant digits that does not exceed v. It works on the decimal
-// digits, because arithmetic would round 0.29 down to 0.28.
+// roundDown returns the greatest number of so many significant digits that does not exceed v.
+// Arithmetic alone would round 0.29 down to 0.28, so it only gives the first guess.
 func roundDown(v float64, digits int) float64 {
+	size := math.Abs(v)
+	if usual := size > 1e-18 && size < 1e18; !usual {
+		return cutDigits(v, digits)
+	}
+	exponent := int(math.Floor(float64(math.Ilogb(size)) * (math.Ln2 / math.Ln10)))
+	if searchexpr.Scaled(1, exponent+1) <= size {
+		exponent++
+	}
+	exponent += 1 - digits
+	for mantissa := int64(v/searchexpr.Scaled(1, exponent)) + 1; ; mantissa-- {
+		if rounded := searchexpr.Scaled(mantissa, exponent); rounded <= v {
+			return rounded
+		}
+	}
+}
+
+// cutDigits is roundDown by the decimal digits, which is slower but suits any number.
+func cutDigits(v float64, digits int) float64 {
 	var buf [32]byte
 	written := strconv.AppendFloat(buf[:0], v, 'e', -1, 64)
 	e := slices.Index(written, 'e')

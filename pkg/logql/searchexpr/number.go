@@ -46,6 +46,14 @@ func (q Quantity) Base() float64 {
 
 // Scaled returns the float that a number is parsed to if it is written with this mantissa and this power of ten.
 func Scaled(mantissa int64, exponent int) float64 {
+	const maxExactPower = 22
+	if m := float64(mantissa); math.Abs(m) < maxExact && max(exponent, -exponent) <= maxExactPower {
+		// Both operands are exact, so the result is rounded only once.
+		if exponent < 0 {
+			return m / math.Pow10(-exponent)
+		}
+		return m * math.Pow10(exponent)
+	}
 	var buf [32]byte
 	text := append(strconv.AppendInt(buf[:0], mantissa, 10), 'e')
 	v, _ := strconv.ParseFloat(string(strconv.AppendInt(text, int64(exponent), 10)), 64) // An overflow is infinite.
