@@ -119,6 +119,9 @@ func (r *Ring) unlockAndFree() {
 // Limit returns the maximum size of all segments in bytes.
 func (r *Ring) Limit() int64 { return r.limit }
 
+// MaxRecords returns the maximum number of records.
+func (r *Ring) MaxRecords() int { return r.maxRecords }
+
 // Capacity returns about how many bytes the ring can hold now. That is less than Limit while the disk has no room.
 func (r *Ring) Capacity() int64 {
 	if reduced := r.reduced.Load(); reduced > 0 {

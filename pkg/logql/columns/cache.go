@@ -43,14 +43,18 @@ type Cache struct {
 	places   map[uint64]recordPosition
 	byColumn map[ID]int
 
-	asked doorkeeper
-	queue buildQueue
+	asked   doorkeeper
+	queue   buildQueue
+	trials  trials
+	created time.Time
 }
 
 // recordPosition is the position of a record.
 type recordPosition struct {
 	segment, at uint32
 	column      ID
+	// trialEnd is the age of the cache at which the trial of the column ends, 0 if there is none.
+	trialEnd time.Duration
 }
 
 // recordAlign is the unit of place.at.
@@ -58,7 +62,7 @@ const recordAlign = 8
 
 // New returns an empty cache, nil if its size is 0.
 func New(cfg Config, reg prometheus.Registerer) *Cache {
-	c := &Cache{places: map[uint64]recordPosition{}, byColumn: map[ID]int{}}
+	c := &Cache{places: map[uint64]recordPosition{}, byColumn: map[ID]int{}, created: time.Now()}
 	c.queue.limit = cfg.QueueBytes
 	c.ring = mapped.NewRing(mapped.Config{
 		Dir:         cfg.Directory,
@@ -117,7 +121,9 @@ func (c *Cache) Get(pins *mapped.Pins, block *BlockID, column ID) (col Encoded, 
 		c.ring.RUnlock()
 		return col, false
 	}
-	c.ring.Use(p.segment)
+	if p.trialEnd == 0 || time.Since(c.created) >= p.trialEnd {
+		c.ring.Use(p.segment)
+	}
 	seg := c.ring.Pin(p.segment)
 	c.ring.RUnlock()
 	defer seg.Unpin()
@@ -127,8 +133,8 @@ func (c *Cache) Get(pins *mapped.Pins, block *BlockID, column ID) (col Encoded, 
 // CountStored counts a column that a query has found in a skip index, and so does not look up.
 func (c *Cache) CountStored() { c.metrics.stored.Inc() }
 
-// has reports whether a column of a block is cached, or was refused.
-func (c *Cache) has(block *BlockID, column ID) bool {
+// Knows reports whether a column of a block is cached, or was refused.
+func (c *Cache) Knows(block *BlockID, column ID) bool {
 	c.ring.RLock()
 	defer c.ring.RUnlock()
 	_, ok := c.places[block.hash(column)]
@@ -136,13 +142,13 @@ func (c *Cache) has(block *BlockID, column ID) bool {
 }
 
 // put stores the record of a column. Write errors are only counted.
-func (c *Cache) put(block *BlockID, column ID, data []byte) {
+func (c *Cache) put(block *BlockID, column ID, data []byte, trialEnd time.Duration) {
 	h := block.hash(column)
 	err := c.ring.Append(data, []uint64{h}, func(number uint32, at int) {
 		if old, ok := c.places[h]; ok {
 			c.removeLocked(h, old)
 		}
-		c.places[h] = recordPosition{segment: number, at: uint32(at / recordAlign), column: column}
+		c.places[h] = recordPosition{segment: number, at: uint32(at / recordAlign), column: column, trialEnd: trialEnd}
 		c.byColumn[column]++
 	})
 	if err != nil {
@@ -159,18 +165,28 @@ const smallColumn = 1 << 10
 
 // Put stores a column, or refuses it if it is too large compared with the block's text.
 func (c *Cache) Put(block *BlockID, column ID, b *Builder, textSize int) {
-	record := b.record(block, column)
-	if len(record) > max(textSize/maxShare, smallColumn) {
-		c.Refuse(block, column)
+	record, _ := b.record(block, column)
+	c.keep(block, column, record, textSize, 0)
+}
+
+func isTooLarge(record []byte, textSize int) bool {
+	return len(record) > max(textSize/maxShare, smallColumn)
+}
+
+func (c *Cache) keep(block *BlockID, column ID, record []byte, textSize int, trialEnd time.Duration) {
+	if isTooLarge(record, textSize) {
+		c.refuse(block, column, trialEnd)
 		return
 	}
-	c.put(block, column, record)
+	c.put(block, column, record, trialEnd)
 	c.metrics.built.WithLabelValues("kept").Inc()
 }
 
 // Refuse records that the column of a block is too large, or cannot be built.
-func (c *Cache) Refuse(block *BlockID, column ID) {
-	c.put(block, column, appendHeader(nil, block, column, 0, noColumn, Texts))
+func (c *Cache) Refuse(block *BlockID, column ID) { c.refuse(block, column, 0) }
+
+func (c *Cache) refuse(block *BlockID, column ID, trialEnd time.Duration) {
+	c.put(block, column, appendHeader(nil, block, column, 0, noColumn, Texts), trialEnd)
 	c.metrics.built.WithLabelValues("refused").Inc()
 }
 
@@ -251,7 +267,7 @@ func (c *Cache) Build(block *BlockID, columns []ID, bytes int64, build func(want
 	var wanted []ID
 	for _, column := range columns {
 		h := block.hash(column)
-		if _, pending := q.pending[h]; !pending && !c.has(block, column) {
+		if _, pending := q.pending[h]; !pending && !c.Knows(block, column) {
 			wanted, j.hashes = append(wanted, column), append(j.hashes, h)
 			q.pending[h] = struct{}{}
 		}

@@ -118,13 +118,13 @@ func (b *Builder) Convert(kind Kind, number func(value string) (float64, error))
 	return b.Values() > 0
 }
 
-// record returns the record of a column.
-func (b *Builder) record(block *BlockID, column ID) []byte {
+// record returns the record of a column, and the column as Cache.Get would return it.
+func (b *Builder) record(block *BlockID, column ID) ([]byte, Encoded) {
 	data := b.Append(nil, int(block.Entries))
 	dst := make([]byte, 0, headerSize+len(b.numbers)+len(data)+recordAlign)
 	dst = appendHeader(dst, block, column, uint32(len(b.numbers)), uint32(len(data)), b.kind)
 	dst = append(append(dst, b.numbers...), data...)
-	return dst[:(len(dst)+recordAlign-1)/recordAlign*recordAlign]
+	return dst[:(len(dst)+recordAlign-1)/recordAlign*recordAlign], Encoded{Data: data, kind: b.kind, numbers: b.numbers}
 }
 
 func appendHeader(dst []byte, block *BlockID, column ID, numbers, data uint32, kind Kind) []byte {

@@ -14,5 +14,8 @@
 // by a doorkeeper): a query that runs once neither pays for them nor evicts those of a dashboard. They are built in the
 // background from the block that the query has read (Build).
 //
+// A table runs several queries over the same fields, so its first query may build their columns itself. The columns of
+// tables get only a share of the cache (PutOnTrial).
+//
 // The cache is optional: if a column is missing, the lines are read. It is empty after a restart.
 package columns
