@@ -40,6 +40,10 @@ var dashboard = []string{
 	"sum by (shop) (count_over_time({source=`json`} | __search__=~`? refused` | json " +
 		"| drop __error__, __error_details__ [10m]))",
 	"sum by (trace) (count_over_time({source=`logfmt`} | __search__=~`? -level:info order` | logfmt | n > 250 [10m]))",
+	// The queries of tables
+	"max_over_time({app=~`.+`} | label_format x=`{{number \"n\"}}` | unwrap x [10m]) by (source)",
+	"sum by (x, s) (count_over_time({app=~`.+`} | label_format s=`{{field \"shop\"}}` " +
+		"| label_format x=`{{number \"n\" 1}}` [10m]))",
 }
 
 // plainPanels have filters behind line_format, or no grouping.

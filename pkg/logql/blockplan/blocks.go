@@ -226,7 +226,8 @@ func (p *Planner) findColumns(stream labels.Labels, s *Step) Reason {
 		return MetadataWithoutColumn
 	}
 	var why Reason
-	s.Columns, why = p.needs.Columns.find(stream, s)
+	s.Columns, why = p.needs.Columns.find(stream, s, nil)
+	s.lacksOnlyColumns = why == ColumnMissing
 	return why
 }
 

@@ -26,8 +26,6 @@ type ColumnSource struct {
 	cache         *columns.Cache
 	pins          *mapped.Pins
 	wantsMetadata func(b *skipindex.Block, name string) bool
-	// sources are what extracts the columns, each once.
-	sources []columns.ID
 	// request identifies the user's request, and tenant is the hash of the tenant, unless there are several.
 	request uint32
 	tenant  uint64
@@ -88,9 +86,6 @@ func NewColumnSource(
 			otherMissing = otherMissing || lacking
 		}
 		some = some || spec.Parts() != 0 || c.cache.Has(spec.ID)
-		if n := len(c.sources); n == 0 || c.sources[n-1] != spec.Source {
-			c.sources = append(c.sources, spec.Source)
-		}
 	}
 	c.scansTiny = c.filtersLines() && !c.hasSlowStage()
 	c.parts |= skipindex.Columns
@@ -125,8 +120,8 @@ func (c *ColumnSource) blockID(
 }
 
 // find returns the columns of a described block, from its skip index or else from the cache. Those that its stream
-// does not need are empty. If one is missing, it returns the reason.
-func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, Reason) {
+// does not need are empty. If one is missing, it returns the reason, unless there is a list for their numbers.
+func (c *ColumnSource) find(stream labels.Labels, s *Step, missing *[]int) ([]columns.Encoded, Reason) {
 	d := s.Described
 	// The cache knows a block by its checksum. A block that is not sealed has only the columns of its skip index.
 	sum, length, sealed := s.Index.Sum(s.Number)
@@ -153,7 +148,7 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 			continue
 		}
 		if found[i].Data, ok = c.Stored(i, d); ok {
-			if found[i].Data != nil {
+			if found[i].Data != nil && missing == nil {
 				c.cache.CountStored()
 				columnsStored.Taken(1)
 			}
@@ -166,12 +161,49 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 		if !sealed {
 			return nil, Undescribed
 		}
-		if found[i], ok = c.cache.Get(c.pins, &id, c.Columns[i].ID); !ok {
+		if found[i], ok = c.cache.Get(c.pins, &id, c.Columns[i].ID); ok {
+			columnsOnDemand.Taken(1)
+			continue
+		}
+		if missing == nil || c.cache.Knows(&id, c.Columns[i].ID) {
 			return nil, c.whyMissing()
 		}
-		columnsOnDemand.Taken(1)
+		*missing = append(*missing, i)
 	}
 	return found, NoReason
+}
+
+// Complete returns the columns of a decoded block, of which it builds and caches the missing ones. So a table parses a
+// field once, and not in each of its queries. It returns nil if the lines are to be read instead. c may be nil.
+func (c *ColumnSource) Complete(slot *cpupool.Slot, stream labels.Labels, s *Step, b *chunk.Batch) []columns.Encoded {
+	if !s.lacksOnlyColumns || s.Reason != ColumnMissing || !c.ExtractsFromEachLine(stream) || firstBuildSwitch.Off() {
+		return nil
+	}
+	if !s.Block.Compressed() || b.Len() != s.Described.Entries {
+		return nil // The block was rebuilt from other replicas, so its entries may have moved.
+	}
+	var missing []int
+	found, why := c.find(stream, s, &missing)
+	if why != NoReason {
+		return nil
+	}
+	id := c.idOf(stream, s.Block)
+	for _, i := range missing {
+		c.Extract(slot, b, []columns.ID{c.Columns[i].ID}, func(column columns.ID, values *columns.Builder) {
+			found[i] = c.cache.PutOnTrial(&id, column, values, len(b.Buf))
+		})
+	}
+	if slot.Err() != nil {
+		return nil
+	}
+	columnsAtOnce.Taken(len(missing))
+	return found
+}
+
+// idOf is blockID for a compressed block that was read.
+func (c *ColumnSource) idOf(stream labels.Labels, b *chunk.Block) columns.BlockID {
+	sum, length := b.Stored()
+	return c.blockID(stream, b.MinTime, b.MaxTime, b.Entries, sum, length)
 }
 
 // whyMissing returns the reason of a block that lacks a column. ColumnMissing promises that it will be built. c may be
@@ -199,11 +231,14 @@ func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, s
 	refused := func(k int) bool {
 		// Decimals take as long to decode without their entries as with them, and their bounds have had their say.
 		cheap := !column.IsDecimals(s.Columns[k].Data)
-		if !cheap || !c.Folds(k, stream, nil) || !c.Needs(k, stream) || !scratch.OpenValues(s.Columns[k]) {
+		if !cheap || !c.Folds(k, stream, nil) || !c.Needs(k, stream) {
 			return false
 		}
-		for i := range len(scratch.Values) + 1 {
-			if class, _ := c.ClassOf(slot, k, scratch, i); class != pipeline.Refused {
+		if class, _ := c.ClassOf(slot, k, scratch, 0); class != pipeline.Refused || !scratch.OpenValues(s.Columns[k]) {
+			return false
+		}
+		for i := range scratch.Values {
+			if class, _ := c.ClassOf(slot, k, scratch, i+1); class != pipeline.Refused {
 				return false
 			}
 		}
@@ -221,8 +256,8 @@ func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, s
 // AllStored reports whether skip indexes may have each of the columns.
 func (c *ColumnSource) AllStored() bool { return c.allStored }
 
-// Ask records that the lines of a block are read because columns are missing. If that happened to another query before,
-// the columns are built from the block in the background. c may be nil.
+// Ask records that the lines of a block are read because columns are missing. Those that another request has missed
+// before are built from the block in the background. c may be nil.
 //
 // text is nil, or a pooled batch into which the block was decompressed. Ask reports whether it has taken the batch
 // over, which spares the build most of its work.
@@ -231,25 +266,22 @@ func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (ta
 	if c == nil || !block.Compressed() || s.Reason == Masked {
 		return false
 	}
-	if c.StoredOnly || s.Reason == Shape {
+	if c.StoredOnly || s.Reason == Shape || (c.Extracts() && !c.cache.AdmitsTrials()) {
 		return false
 	}
 	if c.scansTiny && block.IsCopy() && block.Size <= maxInPlace {
 		return false
 	}
-	sum, length := block.Stored()
-	id, again := c.blockID(stream, block.MinTime, block.MaxTime, block.Entries, sum, length), false
-	for _, source := range c.sources {
-		again = c.cache.Ask(&id, source, c.request) || again
-	}
-	if !again {
-		return false
-	}
+	id := c.idOf(stream, block)
 	var wanted []columns.ID
 	for i := range c.Columns {
-		if c.Needs(i, stream) && !c.isStored(i, s) {
-			wanted = append(wanted, c.Columns[i].ID)
+		spec := &c.Columns[i]
+		if !spec.AlwaysStored() && c.Needs(i, stream) && c.cache.Ask(&id, spec.Source, c.request) && !c.isStored(i, s) {
+			wanted = append(wanted, spec.ID)
 		}
+	}
+	if wanted == nil {
+		return false
 	}
 	held, bytes := *block, int64(block.Bytes())
 	if s.pinned {
@@ -297,6 +329,10 @@ func (c *ColumnSource) build(id *columns.BlockID, block *chunk.Block, b *chunk.B
 		return
 	}
 	c.Extract(slot, b, wanted, func(column columns.ID, values *columns.Builder) {
-		c.cache.Put(id, column, values, len(b.Buf))
+		if c.Extracts() {
+			c.cache.PutOnTrial(id, column, values, len(b.Buf))
+		} else {
+			c.cache.Put(id, column, values, len(b.Buf))
+		}
 	})
 }

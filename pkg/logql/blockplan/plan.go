@@ -32,6 +32,8 @@ type Step struct {
 	Narrowed bool
 	// pinned is set if Block is valid only until the pins of the query are released.
 	pinned bool
+	// lacksOnlyColumns is set if the access would be Columns if the cache had them all.
+	lacksOnlyColumns bool
 	// First and Last bound the entries, both inclusive.
 	First int64
 	Last  int64

@@ -19,8 +19,11 @@ var (
 	blocksInGaps           = shortcut.New("block: not merged, as it lies in a gap of another")
 	columnsStored          = shortcut.New("column: from the skip index")
 	columnsOnDemand        = shortcut.New("column: built on demand")
+	columnsAtOnce          = shortcut.New("column: built by the first query")
 	columnsUnused          = shortcut.New("column: unused, as each entry has its label")
 )
+
+var firstBuildSwitch = shortcut.NewSwitch("first-build")
 
 type enumeration interface {
 	~uint8

@@ -40,6 +40,11 @@ type columnReader struct {
 	values []pipeline.ColumnValue
 	// classes has the class of each value of a folded column, values that cannot be read having one of their own.
 	classes []uint32
+	// coarse is a hash table of the coarse classes of that column, and folded says which of the fields are folded.
+	coarse []coarseClass
+	folded []bool
+	// decoded is set if the batch of the worker has the block.
+	decoded bool
 	// unwrapped is the column that is unwrapped, if it is folded, and samples has what its values become.
 	unwrapped *columns.Column
 	samples   []sample
@@ -49,6 +54,13 @@ type columnReader struct {
 	dictionary columns.Column
 	// lines are the entries whose lines must be read.
 	lines []int32
+}
+
+// coarseClass is a class from pipeline.Coarse on, with the bits of its sample and its number in a block.
+type coarseClass struct {
+	sample uint64
+	number uint32
+	class  pipeline.Class
 }
 
 // outcome is what the pipeline makes of a combination.
@@ -130,6 +142,18 @@ func (w *worker) addColumns(ctx context.Context, b *binding, s *blockplan.Step) 
 	return true, w.addLines(ctx, b, s)
 }
 
+// addNewColumns is addColumns for the block in the batch, if the query is to build its missing columns.
+func (w *worker) addNewColumns(ctx context.Context, b *binding, s *blockplan.Step) (bool, error) {
+	found := w.fields.Complete(w.slot, b.stream.labels, s, w.batch)
+	if found == nil {
+		return false, nil
+	}
+	// The columns are scratch memory like the batch, so the steps of the chunk must not keep them.
+	s.Columns, w.columns.decoded = found, true
+	defer func() { s.Columns, w.columns.decoded = nil, false }()
+	return w.addColumns(ctx, b, s)
+}
+
 // skipDropped returns the first entry from i on that the pipeline is not known to drop. With a selective filter most
 // buckets have no other entry.
 func (r *columnReader) skipDropped(i int) int {
@@ -198,12 +222,14 @@ func (w *worker) combine(s *blockplan.Step) bool {
 	for k := range r.metadata {
 		size *= r.addValues(&r.metadata[k])
 	}
+	r.folded = append(r.folded[:0], make([]bool, len(r.fields))...)
 	for k := range r.fields {
 		switch c := &r.fields[k]; {
 		case !w.open(c, k, s):
 			return false
 		case len(c.Values) == 0:
 		case w.folds(k):
+			r.folded[k] = true
 			size *= r.addClasses(&c.Column, w.classify(k, c))
 		default:
 			size *= r.addValues(&c.Column)
@@ -267,19 +293,35 @@ func (w *worker) classify(k int, c *columns.Column) int {
 		r.unique = c
 	}
 	n := uint32(pipeline.Odd)
+	r.coarse = r.coarse[:0]
 	for i := range len(c.Values) + 1 {
 		class, v := w.fields.ClassOf(w.slot, k, c, i)
+		number := uint32(class)
 		if class == pipeline.Odd {
-			r.classes = append(r.classes, n)
-			n++
-		} else {
-			r.classes = append(r.classes, uint32(class))
+			number, n = n, n+1
+		} else if class >= pipeline.Coarse {
+			number = r.numberOf(class, math.Float64bits(v), n)
+			n = max(n, number+1)
 		}
+		r.classes = append(r.classes, number)
 		if unwrapped {
 			r.samples = append(r.samples, sample{v: v, ok: class == pipeline.Accepted})
 		}
 	}
 	return int(n)
+}
+
+// numberOf returns the number of a coarse class, which is next if the class is new. A collision only splits a class.
+func (r *columnReader) numberOf(class pipeline.Class, sample uint64, next uint32) uint32 {
+	const bits, multiplier = 10, 0x9e3779b97f4a7c15
+	if len(r.coarse) == 0 {
+		r.coarse = append(r.coarse, make([]coarseClass, 1<<bits)...)
+	}
+	known := &r.coarse[(sample^sample>>32+uint64(class))*multiplier>>(64-bits)]
+	if known.class != class || known.sample != sample {
+		*known = coarseClass{sample: sample, number: next, class: class}
+	}
+	return known.number
 }
 
 // countRun is addRun for entries that count as one each.
@@ -291,8 +333,7 @@ func (w *worker) countRun(b *binding, s *blockplan.Step, i, end, j int) error {
 	for n, number := range numbers {
 		k := table[number]
 		if k == 0 {
-			r.valuesOf(w, i+n)
-			k = r.remember(number, w.decide(b, s))
+			k = r.remember(number, w.outcomeOf(b, s, i+n))
 			counts = append(counts, 0)
 		}
 		counts[k]++
@@ -345,8 +386,7 @@ func (w *worker) addRun(b *binding, s *blockplan.Step, i, end, j int) error {
 	for ; i < end; i++ {
 		k := r.outcome(r.numbers[i])
 		if k == 0 {
-			r.valuesOf(w, i)
-			k = r.remember(r.numbers[i], w.decide(b, s))
+			k = r.remember(r.numbers[i], w.outcomeOf(b, s, i))
 		}
 		o := &r.outcomes[k]
 		if o.line {
@@ -469,20 +509,22 @@ func (w *worker) addLines(ctx context.Context, b *binding, s *blockplan.Step) er
 	if len(lines) == 0 {
 		return nil
 	}
-	s.Reason = blockplan.Undecided
-	if err := w.fetch(ctx, s); err != nil {
-		return err
+	if !w.columns.decoded {
+		s.Reason = blockplan.Undecided
+		if err := w.fetch(ctx, s); err != nil {
+			return err
+		}
+		if err := w.q.acct.load(w.batch, s); err != nil {
+			return err
+		}
+		if err := w.batch.Decode(); err != nil {
+			return err
+		}
+		if int(lines[len(lines)-1]) >= w.batch.Len() {
+			return nil // the block is lost, and the result has a warning
+		}
+		w.q.acct.lines.Add(int64(len(lines)))
 	}
-	if err := w.q.acct.load(w.batch, s); err != nil {
-		return err
-	}
-	if err := w.batch.Decode(); err != nil {
-		return err
-	}
-	if int(lines[len(lines)-1]) >= w.batch.Len() {
-		return nil // the block is lost, and the result has a warning
-	}
-	w.q.acct.lines.Add(int64(len(lines)))
 	w.dupes.Reset()
 	// The columns have left all filters open for these entries.
 	w.sel = w.plan.pipe.SelectAmong(w.slot, w.batch, lines, w.sel[:0])

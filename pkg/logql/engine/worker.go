@@ -37,6 +37,7 @@ type worker struct {
 	sel     []pipeline.Selected
 	meta    []model.Pair
 	columns columnReader
+	known   knownOutcomes
 	totals  []blockplan.Total
 	// pairReader reads the metadata that matters to the pipeline.
 	pairReader chunk.MetadataReader
@@ -97,7 +98,8 @@ func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 		}
 		w.slot.Release()
 	}
-	return ctx.Err()
+	w.forgetOutcomes()
+	return cmp.Or(ctx.Err(), w.flush())
 }
 
 // fetch reads a block whose columns did not suffice after all. Other workers have the slot meanwhile.
@@ -136,6 +138,7 @@ func (w *worker) newAccumulator() accumulator {
 
 // shrink reduces the memory of all accumulators that can.
 func (w *worker) shrink() {
+	w.forgetOutcomes()
 	for _, r := range w.series.all {
 		w.grown += shrink(r.accumulator)
 	}
@@ -161,6 +164,7 @@ func (w *worker) readAndDo(ctx context.Context, t task) (err error) {
 func (w *worker) do(ctx context.Context, t task) error {
 	if w.bound == nil || w.bound.stream != t.stream {
 		w.bound = &binding{stream: t.stream}
+		w.forgetOutcomes()
 	}
 	for steps := t.blocks; len(steps) > 0; steps = steps[len(t.blocks):] {
 		n := 1
@@ -225,7 +229,7 @@ func (w *worker) addBlock(ctx context.Context, t task, s *blockplan.Step) error 
 		}
 	}
 
-	if err := w.addLinesOf(t, s); err != nil {
+	if err := w.addLinesOf(ctx, t, s); err != nil {
 		return err
 	}
 	if w.fields.Ask(t.stream.labels, s, w.batch) {
@@ -235,7 +239,7 @@ func (w *worker) addBlock(ctx context.Context, t task, s *blockplan.Step) error 
 }
 
 // addLinesOf loads a block into the batch, and adds its entries.
-func (w *worker) addLinesOf(t task, s *blockplan.Step) error {
+func (w *worker) addLinesOf(ctx context.Context, t task, s *blockplan.Step) error {
 	b := w.bound
 	if ok, err := w.load(w.batch, s); !ok || err != nil {
 		return err
@@ -243,6 +247,11 @@ func (w *worker) addLinesOf(t task, s *blockplan.Step) error {
 	low, high := t.part(s)
 	from, to := clip(w.batch.Ts, low, high)
 	w.q.acct.lines.Add(int64(to - from))
+	if to-from == w.batch.Len() {
+		if done, err := w.addNewColumns(ctx, b, s); done || err != nil {
+			return err
+		}
+	}
 	w.dupes.Reset()
 	if w.plan.fixed(t.stream.labels, s.Block.Symbols != nil) {
 		w.addFixed(b, from, to)

@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/logql/templatefunc"
 )
@@ -202,19 +203,24 @@ func (c *Columnar) foldable(i int) bool {
 // Folds reports whether column i is folded in a block of a stream with these columns of metadata.
 func (c *Columnar) Folds(i int, stream labels.Labels, metadata []column.Column) bool {
 	spec := &c.Columns[i]
-	if spec.answer != nil {
-		t := spec.answer.foldedTerm()
-		if t != nil && t.IsDuration() {
-			// The names of a statement are among those of durations.
-			mayOverride := func(m column.Column) bool { return logline.IsLatencyName(raw(m.Name)) }
-			isStated := logline.StatementOf(stream, nil) != logline.Statement{}
-			return !isStated && !slices.ContainsFunc(metadata, mayOverride)
+	if a := spec.answer; a != nil {
+		if a.fold != nil {
+			return !stream.Has(a.fold.name.Label) && !a.mayBeOverridden(&a.fold.name, stream, metadata)
 		}
-		return t != nil && !slices.ContainsFunc(metadata, func(m column.Column) bool {
-			return mayHold(nil, m.Name, &t.Name)
-		})
+		t := a.foldedTerm()
+		return t != nil && !a.mayBeOverridden(&t.Name, stream, metadata)
 	}
 	return spec.folded && !slices.ContainsFunc(metadata, func(m column.Column) bool { return m.Name == spec.field })
+}
+
+// mayBeOverridden reports whether metadata, or a statement about durations, may change the value that a line has.
+func (a *answer) mayBeOverridden(name *searchexpr.Name, stream labels.Labels, metadata []column.Column) bool {
+	if a.kind != latencyOfLine {
+		return slices.ContainsFunc(metadata, func(m column.Column) bool { return mayHold(nil, m.Name, name) })
+	}
+	// The names of a statement are among those of durations.
+	return logline.StatementOf(stream, nil) != logline.Statement{} ||
+		slices.ContainsFunc(metadata, func(m column.Column) bool { return logline.IsLatencyName(raw(m.Name)) })
 }
 
 // Needs reports whether column i matters to the entries of a stream. A field that is named like a label of the stream
@@ -222,7 +228,7 @@ func (c *Columnar) Folds(i int, stream labels.Labels, metadata []column.Column) 
 func (c *Columnar) Needs(i int, stream labels.Labels) bool {
 	spec := &c.Columns[i]
 	if a := spec.answer; a != nil {
-		return a.extracted || slices.Contains(c.from.narrow(stream).questions, a.question)
+		return a.extracts != nil || slices.Contains(c.from.narrow(stream).questions, a.question)
 	}
 	return spec.kind != fieldColumn || !stream.Has(spec.field) || c.needsSuffixed(spec.field)
 }

@@ -46,7 +46,7 @@ func (c *Columnar) hiddenByMetadata(field string, b *skipindex.Block) bool {
 // hiddenByMetadata reports whether each entry has metadata for all terms that read the column. A search takes the
 // values of the first place that has a name, and metadata comes before the line (entryReader.values).
 func (a *answer) hiddenByMetadata(b *skipindex.Block) bool {
-	if a.extracted || len(a.terms) == 0 || b.MetaBytes == 0 {
+	if a.extracts != nil || len(a.terms) == 0 || b.MetaBytes == 0 {
 		return false
 	}
 	for _, t := range a.terms {

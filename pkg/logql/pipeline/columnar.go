@@ -45,6 +45,8 @@ type Columnar struct {
 	// readsLevel and readsStatus are set if searches need that of each entry.
 	readsLevel  bool
 	readsStatus bool
+	// extracts is set if a stage is an extraction.
+	extracts bool
 }
 
 // ColumnSpec names a column of a block.

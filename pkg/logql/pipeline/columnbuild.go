@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -12,14 +13,19 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
+var answerBuilders = sync.Pool{New: func() any { return new(columns.Builder) }}
+
 // Extract builds the wanted columns of a decoded block. put is called for each one, unless the work of the slot has ended.
+// It must not keep the builder.
 func (c *Columnar) Extract(cpu *cpupool.Slot, b *chunk.Batch, wanted []columns.ID, put func(columns.ID, *columns.Builder)) {
 	for i := range c.Columns {
 		if spec := &c.Columns[i]; spec.answer != nil && slices.Contains(wanted, spec.ID) {
-			column := spec.answer.build(cpu, b)
+			column := answerBuilders.Get().(*columns.Builder)
+			spec.answer.build(cpu, b, column)
 			if cpu.Err() == nil {
 				put(spec.ID, column)
 			}
+			answerBuilders.Put(column)
 		}
 	}
 	for i := range c.sources {

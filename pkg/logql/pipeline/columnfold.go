@@ -25,23 +25,37 @@ const (
 	Accepted
 	// Odd: the value cannot be read.
 	Odd
+	// Coarse and the classes after it, one for each unit: values with the same sample get the same labels.
+	Coarse
 )
 
 // ClassOf returns the class of value k of folded column i, 0 being none, and the sample that it is unwrapped to if the column
 // is that.
 func (c *Columnar) ClassOf(cpu *cpupool.Slot, i int, col *columns.Column, k int) (class Class, sample float64) {
-	spec := &c.Columns[i]
-	if spec.answer != nil {
-		return spec.answer.classOf(cpu, col, k), 0
+	switch a := c.Columns[i].answer; {
+	case a == nil:
+		return c.classOfLabel(cpu, i, col, k)
+	case a.fold != nil:
+		return c.classOfExtracted(cpu, i, col, k)
+	default:
+		return a.classOf(cpu, col, k), 0
 	}
-	if k > 0 && spec.reads[col.Kind()] {
-		v := col.Number(k)
-		for _, t := range spec.tests {
-			if !t.anyValue && !compare(t.number, v) {
-				return Refused, 0
-			}
+}
+
+func (spec *ColumnSpec) classOfNumber(v float64) (Class, float64) {
+	for i := range spec.tests {
+		if t := &spec.tests[i]; !t.anyValue && !compare(t.number, v) {
+			return Refused, 0
 		}
-		return Accepted, v
+	}
+	return Accepted, v
+}
+
+// classOfLabel is ClassOf for a column whose values fill a label as they are.
+func (c *Columnar) classOfLabel(cpu *cpupool.Slot, i int, col *columns.Column, k int) (class Class, sample float64) {
+	spec := &c.Columns[i]
+	if k > 0 && spec.reads[col.Kind()] {
+		return spec.classOfNumber(col.Number(k))
 	}
 	value := ""
 	if k > 0 {
@@ -93,14 +107,19 @@ func convertColumn(b *columns.Builder) {
 
 // fold finds out whether column i is folded.
 func (c *Columnar) fold(i int) {
+	if spec := &c.Columns[i]; spec.answer != nil {
+		c.foldExtracts(i)
+	} else if c.foldable(i) {
+		c.foldLabel(i, spec.field, c.sources[spec.source])
+	}
+}
+
+// foldLabel is fold for a column from which the stage source fills a label.
+func (c *Columnar) foldLabel(i int, name string, source syntax.Stage) {
 	spec, p := &c.Columns[i], c.from
-	name := spec.field
 	inResult := slices.Contains(p.groupBy, name) && name != p.unique
 	if !p.grouped {
 		inResult = !slices.Contains(p.exclude, name)
-	}
-	if !c.foldable(i) {
-		return
 	}
 	var tests []trial
 	parsed := false
@@ -109,8 +128,8 @@ func (c *Columnar) fold(i int) {
 			inResult = false
 			break
 		}
-		if parses(st) {
-			parsed = parsed || st == c.sources[spec.source]
+		if parses(st) || st == source {
+			parsed = parsed || st == source
 			continue
 		}
 		if f, ok := st.(*syntax.LabelFilterStage); ok {

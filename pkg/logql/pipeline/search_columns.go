@@ -84,8 +84,9 @@ type answer struct {
 	// terms test the values. required is set if an entry that fails the only term is dropped.
 	terms    []*term
 	required bool
-	// extracted is set if a label is made of the column.
-	extracted bool
+	// extracts make labels of the column. fold is set if the column is folded for them.
+	extracts []*syntax.Extract
+	fold     *extractFold
 	// readsUnit is set if the unit of a bare duration matters.
 	readsUnit bool
 }
@@ -111,6 +112,11 @@ func (c *Columnar) answerTo(q question) *answer {
 		answer: a,
 	})
 	return a
+}
+
+// AlwaysStored reports whether each skip index has the column, so that it is never built.
+func (spec *ColumnSpec) AlwaysStored() bool {
+	return spec.answer != nil && spec.answer.kind == isExempt
 }
 
 // addSearches adds one stage for all searches, which the optimizer has moved to the front.
@@ -166,8 +172,10 @@ func (c *Columnar) addExtract(st *syntax.Extract) {
 		asked = []question{{kind: isExempt}} // The stream has the value, but a Columnar needs a column.
 	}
 	for _, q := range asked {
-		c.answerTo(q).extracted = true
+		a := c.answerTo(q)
+		a.extracts = append(a.extracts, st)
 	}
+	c.extracts = true
 }
 
 // searchReadsMetadata reports whether a search or an extraction looks up the metadata of a name. Words are not looked
@@ -197,7 +205,7 @@ func namesSearchedBy(stages []syntax.Stage) (names []searchexpr.Name) {
 
 // foldedTerm returns the term that alone reads the values, and nil if there is none.
 func (a *answer) foldedTerm() *term {
-	if len(a.terms) != 1 || a.extracted || a.terms[0].aboutLevel() {
+	if len(a.terms) != 1 || a.extracts != nil || a.terms[0].aboutLevel() {
 		return nil
 	}
 	return a.terms[0]
@@ -270,9 +278,9 @@ func (e *entryReader) columnValues(key string, part logline.Part, inText bool, y
 	}
 }
 
-// build returns the column of a decoded block for the cache.
-func (a *answer) build(cpu *cpupool.Slot, b *chunk.Batch) *columns.Builder {
-	out := &columns.Builder{}
+// build fills a builder with the column of a decoded block.
+func (a *answer) build(cpu *cpupool.Slot, b *chunk.Batch, out *columns.Builder) {
+	out.Reset()
 	var e entryReader
 	var value []byte
 	for i := 0; i < b.Len() && a.kind != isExempt && cpu.Work(stageCost+len(b.Line(i))); i++ {
@@ -282,7 +290,6 @@ func (a *answer) build(cpu *cpupool.Slot, b *chunk.Batch) *columns.Builder {
 			out.Set(i, text(value))
 		}
 	}
-	return out
 }
 
 // appendValue appends the answer for the line of a reader to an empty slice.

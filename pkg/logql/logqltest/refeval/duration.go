@@ -46,6 +46,9 @@ func (l *Line) hasDuration(t *searchexpr.Term) bool {
 
 // durationFor returns the value that {{number}}, {{bucket}} or {{unit}} convert.
 func (l *Line) durationFor(st *syntax.Extract) []found {
+	if st.Convert == syntax.ToTimeUnit {
+		return nonEmpty(l.timeUnit())
+	}
 	if d := l.duration(); st.In != 0 && d.HasLength() {
 		return nonEmpty(strconv.FormatFloat(d.In(st.In), 'g', -1, 64))
 	}
@@ -58,4 +61,20 @@ func (l *Line) durationFor(st *syntax.Extract) []found {
 		return nil
 	}
 	return nonEmpty(string(d.AppendText(nil)))
+}
+
+// timeUnit returns the result of {{timeunit}}.
+func (l *Line) timeUnit() string {
+	switch d := l.duration(); {
+	case !d.Exists():
+		return ""
+	case !d.HasLength():
+		return "text"
+	case d.Source == logline.Stated, d.Form == logline.InSeconds, !d.Bare && !d.Spaced:
+		return "s"
+	case d.Number == 0:
+		return "any"
+	default:
+		return logline.SymbolOf(d.Unit)
+	}
 }

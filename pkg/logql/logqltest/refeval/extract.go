@@ -2,17 +2,19 @@ package refeval
 
 import (
 	"fmt"
+	"math/big"
 	"strconv"
+	"strings"
 
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
 // extractField gives a label the first value that a search finds under the name of a field, or a conversion of it. It
-// knows neither levels, services, {{request}}, {{timeunit}} nor the rounding of {{number}}.
+// knows neither levels, services nor {{request}}.
 func (l *Line) extractField(st *syntax.Extract) {
 	name := searchexpr.NameOf(st.Name)
-	if st.Request || name.Kind != searchexpr.Field || (st.Convert == syntax.ToNumber && st.Args != nil) {
+	if st.Request || name.Kind != searchexpr.Field {
 		panic("BUG: unknown stage " + st.String())
 	}
 	values := l.valuesOf(&name)
@@ -47,9 +49,25 @@ func convertField(st *syntax.Extract, values []found) (text string) {
 		if !isNumber {
 			return ""
 		}
+		if st.Args != nil {
+			return strconv.FormatFloat(roundedDown(q.Base(), int(st.Args[0])), 'g', -1, 64)
+		}
 		if q.Unit != searchexpr.Plain {
 			return strconv.FormatFloat(q.Base(), 'g', -1, 64)
 		}
 	}
 	return values[0].text
+}
+
+// roundedDown rounds a finite number down to so many significant digits, with exact fractions.
+func roundedDown(v float64, digits int) float64 {
+	mantissa, power, _ := strings.Cut(strconv.FormatFloat(v, 'e', -1, 64), "e")
+	exponent, _ := strconv.Atoi(power)
+	shifted, _ := new(big.Rat).SetString(fmt.Sprintf("%se%d", mantissa, digits-1))
+	if shifted.IsInt() {
+		return v
+	}
+	floor := new(big.Int).Div(shifted.Num(), shifted.Denom())
+	v, _ = strconv.ParseFloat(fmt.Sprintf("%se%d", floor, exponent+1-digits), 64)
+	return v
 }
