@@ -246,6 +246,22 @@ def page_load(run: Run, args: argparse.Namespace) -> None:
     measure(store, "page, slow streams", "rounded-times", {"*": screen("*", (hour, hour + 3600_000))}, cold=True)
 
 
+def tables_load(run: Run, args: argparse.Namespace) -> None:
+    """Searches with pipes at their first load, over the lines of dashboards.py."""
+    def ask(search: str) -> Response:
+        response = store.call("/logstore/api/v1/search/table", q=search, start=end - HOUR, end=end, lookups="false")
+        return lambda: json.loads(response)["rows"]
+
+    store, end = with_dashboard_lines(run, args)
+    searches = {
+        "a histogram": "service:shop | histogram bytes",
+        "sizes by three fields": "service:shop | stats sum(bytes), min(bytes), max(bytes) by tenant, caller, method",
+        "percentiles by route": "service:nginx | stats p50(duration), p95(duration), p99(duration) by route",
+    }
+    questions = {name: functools.partial(ask, search) for name, search in searches.items()}
+    measure(store, "tables", "folded-extractions shared-outcomes first-build", questions, cold=True)
+
+
 def export_load(run: Run, args: argparse.Namespace) -> None:
     """The two downloads of export.py."""
     store = Switchable(run, args)
@@ -317,6 +333,7 @@ LOADS = {
     "recent": recent_load,
     "dashboards": dashboards_load,
     "page": page_load,
+    "tables": tables_load,
     "export": export_load,
     "weeks": weeks_load,
     "ages": ages_load,
