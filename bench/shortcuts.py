@@ -23,6 +23,7 @@ import dashboard_queries
 import export
 import live
 import page_requests
+import table_questions
 import weeks
 from pods import ALL, SHOP, encode_entry, encode_streams, label_text, rng
 from processes import Run, new_run
@@ -247,7 +248,7 @@ def page_load(run: Run, args: argparse.Namespace) -> None:
 
 
 def tables_load(run: Run, args: argparse.Namespace) -> None:
-    """Searches with pipes at their first load, over the lines of dashboards.py."""
+    """Searches with pipes at their first load, over the lines of dashboards.py and of search.py --pipes."""
     def ask(search: str) -> Response:
         response = store.call("/logstore/api/v1/search/table", q=search, start=end - HOUR, end=end, lookups="false")
         return lambda: json.loads(response)["rows"]
@@ -260,6 +261,17 @@ def tables_load(run: Run, args: argparse.Namespace) -> None:
     }
     questions = {name: functools.partial(ask, search) for name, search in searches.items()}
     measure(store, "tables", "folded-extractions shared-outcomes first-build", questions, cold=True)
+
+    for batch in table_questions.pushes(end, 100_000 * args.scale, ["request handled"]):
+        streams = ((label_text(labels), list(map(encode_entry, entries))) for labels, entries in batch)
+        store.push(encode_streams(streams))
+    store.flush()
+    for switch, name, search in (
+        ("wanted-part", "top routes", "service_name:proxy | top 3 route"),
+        ("select-top", "top of many users", "service_name:api | top 10 user"),
+        ("list-filter", "whole requests", "*:in(service_name:api level>=error | fields request_id) | stats count()"),
+    ):
+        measure(store, "tables", switch, {name: functools.partial(ask, search)}, cold=True)
 
 
 def export_load(run: Run, args: argparse.Namespace) -> None:

@@ -176,7 +176,10 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step, missing *[]int) ([]co
 // Complete returns the columns of a decoded block, of which it builds and caches the missing ones. So a table parses a
 // field once, and not in each of its queries. It returns nil if the lines are to be read instead. c may be nil.
 func (c *ColumnSource) Complete(slot *cpupool.Slot, stream labels.Labels, s *Step, b *chunk.Batch) []columns.Encoded {
-	if !s.lacksOnlyColumns || s.Reason != ColumnMissing || !c.ExtractsFromEachLine(stream) || firstBuildSwitch.Off() {
+	if !s.lacksOnlyColumns || s.Reason != ColumnMissing || firstBuildSwitch.Off() {
+		return nil
+	}
+	if !c.ParsesEachLine(stream, s.Described) {
 		return nil
 	}
 	if !s.Block.Compressed() || b.Len() != s.Described.Entries {

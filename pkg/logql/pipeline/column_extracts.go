@@ -10,6 +10,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/internal/shortcut"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -145,17 +146,24 @@ func (a *answer) quantityOf(col *columns.Column, k int) (v float64, unit Class, 
 // Extracts reports whether the pipeline has an extraction, as the queries of a table do.
 func (c *Columnar) Extracts() bool { return c.extracts }
 
-// ExtractsFromEachLine reports whether the lines of a stream would all be asked for all columns. Building the columns
-// then costs about as much as running the pipeline.
-func (c *Columnar) ExtractsFromEachLine(stream labels.Labels) bool {
+// ParsesEachLine reports whether the pipeline would parse all lines of a block, for its extractions or else for the
+// status that a search for errors needs. Building the columns then costs about as much as running the pipeline.
+func (c *Columnar) ParsesEachLine(stream labels.Labels, b *skipindex.Block) bool {
 	p := c.from
 	isExtract := func(st syntax.Stage) bool {
 		_, ok := st.(*syntax.Extract)
 		return ok
 	}
 	behind := skipStages(skipStages(c.hints.stages, isLineFilter), isExtract)
-	return c.extracts && len(c.sources) == 0 && !slices.ContainsFunc(behind, isExtract) &&
-		!p.Within(stream).FiltersLines() && (p.searches == nil || p.narrow(stream).verdict == yes)
+	if !c.extracts || len(c.sources) > 0 || slices.ContainsFunc(behind, isExtract) || p.Within(stream).FiltersLines() {
+		return false
+	}
+	if p.searches == nil || p.narrow(stream).verdict == yes {
+		return true
+	}
+	open, o := p.narrow(stream).rest.leaves(nil), outlineOf(b)
+	requestsAreFields := o.requests && !o.others && !o.text
+	return requestsAreFields && len(open) == 1 && open[0].term != nil && open[0].term.readsStatus()
 }
 
 // DetectsLevelsAt reports whether a timestamp is in a period whose schema stores no levels. Nothing else in the result

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 )
 
@@ -45,4 +46,17 @@ func TestLongListsAgainstPlain(t *testing.T) {
 			require.EqualValues(t, len(want), s.table(parsed.Description.Resolved).Rows[0].Figures[0])
 		}
 	}
+}
+
+// TestErrorsOfRequestsAreParsedOnce asks for a field without a stored column, as the search within in(…) often does.
+func TestErrorsOfRequestsAreParsedOnce(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 80 {
+		line := fmt.Sprintf(`{"method":"GET","path":"/a/%d","status":%d}`, i, 200+i%4*100)
+		s.add(serviceStream("api"), line, detectedLevel, "info")
+	}
+	query := s.table("level>=error | top route").Columns[1].LogQL
+	again := s.instant(query)
+	require.EqualValues(t, 20, again.Value.(engine.Vector)[0].Points[0].V)
+	require.Zero(t, again.Stats.BlocksDecompressed)
 }
