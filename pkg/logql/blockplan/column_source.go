@@ -48,6 +48,8 @@ type ColumnSource struct {
 type Builds struct {
 	Context context.Context
 	Stop    context.CancelFunc
+	// Instant is set for an instant query, as those of a table are.
+	Instant bool
 }
 
 // NewColumnSource returns nil for a pipeline that needs the lines, and without a cache. pins hold the columns that
@@ -269,7 +271,7 @@ func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (ta
 	if c == nil || !block.Compressed() || s.Reason == Masked {
 		return false
 	}
-	if c.StoredOnly || s.Reason == Shape || (c.Extracts() && !c.cache.AdmitsTrials()) {
+	if c.StoredOnly || s.Reason == Shape || (c.buildsOnTrial() && !c.cache.AdmitsTrials()) {
 		return false
 	}
 	if c.scansTiny && block.IsCopy() && block.Size <= maxInPlace {
@@ -298,6 +300,10 @@ func (c *ColumnSource) Ask(stream labels.Labels, s *Step, text *chunk.Batch) (ta
 	queued := c.cache.Build(&id, wanted, bytes, func(wanted []columns.ID) { c.build(&id, &held, text, wanted) })
 	return queued && text != nil
 }
+
+// buildsOnTrial reports whether the columns that a second request misses get only the share of tables. A chart that is
+// asked for again is likely to be a panel of a dashboard.
+func (c *ColumnSource) buildsOnTrial() bool { return c.Extracts() && c.builds.Instant }
 
 // isStored reports whether find takes column i of a block from its skip index.
 func (c *ColumnSource) isStored(i int, s *Step) bool {
@@ -332,7 +338,7 @@ func (c *ColumnSource) build(id *columns.BlockID, block *chunk.Block, b *chunk.B
 		return
 	}
 	c.Extract(slot, b, wanted, func(column columns.ID, values *columns.Builder) {
-		if c.Extracts() {
+		if c.buildsOnTrial() {
 			c.cache.PutOnTrial(id, column, values, len(b.Buf))
 		} else {
 			c.cache.Put(id, column, values, len(b.Buf))

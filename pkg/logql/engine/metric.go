@@ -55,6 +55,7 @@ func (q *query) newEvaluation(expr syntax.SampleExpr, req *MetricRequest) (*eval
 	if err != nil {
 		return nil, err
 	}
+	q.builds.Instant = req.Instant
 	e := &evaluation{q: q, req: req, steps: s, ranges: map[string]*matrix{}}
 	e.plans, err = plans(expr, req.Levels)
 	return e, err

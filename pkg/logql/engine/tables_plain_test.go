@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/logqltest/fieldgen"
@@ -130,4 +131,24 @@ func TestWhichQueryBuildsColumns(t *testing.T) {
 	require.Equal(t, 2, readingQueries(`| __search__=~"? b>1"`), "another search does not count as the first miss")
 	require.Equal(t, 2, readingQueries("| __search__=~`? b>1` | label_format x=`{{field \"c\"}}`"),
 		"a filter may leave few lines to parse")
+}
+
+func TestChartGetsItsColumnsAfterLargeTables(t *testing.T) {
+	src := enginetest.New(enginetest.Options{BlockEntries: 20, Described: sharply})
+	for i := range 40 {
+		src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: sceneBegin + int64(1+i)*1e9, Line: "done a=1"})
+	}
+	asker := newColumnAsker()
+	var values columns.Builder
+	values.Set(0, strings.Repeat("x", 4000))
+	for sum := uint32(0); asker.engine.Columns.AdmitsTrials(); sum++ {
+		asker.engine.Columns.PutOnTrial(&columns.BlockID{Entries: 1, Sum: sum}, 1, &values, 1<<20)
+	}
+
+	const chart = "sum by (x) (count_over_time({app=`a`} | label_format x=`{{field \"a\"}}` [1m]))"
+	for range 3 {
+		_, err := asker.ask(t.Context(), src, rangeParams(t, chart, sceneBegin, time.Minute))
+		require.NoError(t, err)
+	}
+	require.Zero(t, asker.last.BlocksDecompressed)
 }
