@@ -41,7 +41,7 @@ func (g *groups) set(i int, vector engine.Vector) {
 
 // add appends the row of a series, and returns its figures.
 func (g *groups) add(s *engine.Series) []float64 {
-	row := Row{Group: slices.Clone(g.valuesOf(s)), Figures: slices.Clone(g.blank)}
+	row := Row{Group: append([]string{}, g.valuesOf(s)...), Figures: slices.Clone(g.blank)}
 	g.rows = append(g.rows, row)
 	g.grown += int64(rowBytes + len(g.keyOf(row.Group)) + 8*len(g.blank))
 	return row.Figures
