@@ -33,10 +33,13 @@ func (l *Line) hasDuration(t *searchexpr.Term) bool {
 		for _, test := range t.Tests {
 			text := string(d.AppendText(nil))
 			hasUnit := len(test.Bounds) > 0 && test.Bounds[0].Unit == searchexpr.Duration
+			matches := text != "" && passes(t, &test, found{text: text})
 			if hasUnit && d.HasLength() {
-				text = strconv.FormatFloat(d.In(time.Nanosecond), 'f', 0, 64) + "ns"
+				length := searchexpr.Quantity{Value: d.In(time.Nanosecond), Unit: searchexpr.Duration}
+				violated := func(b searchexpr.Bound) bool { return !b.Holds(length, searchexpr.Scale{}) }
+				matches = !slices.ContainsFunc(test.Bounds, violated)
 			}
-			if text != "" && passes(t, &test, found{text: text}) {
+			if matches {
 				return true
 			}
 		}
