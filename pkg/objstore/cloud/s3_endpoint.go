@@ -47,7 +47,7 @@ func (c S3Config) resolve() (s3Endpoint, error) {
 		}
 	}
 	// A bare s3:/// says nothing. In a longer URL the host may be an unset variable, so AWS is not assumed.
-	isBare := u.AccessKeyID == "" && len(u.Buckets) == 0
+	isBare := !strings.Contains(c.URL, "@") && len(u.Buckets) == 0
 	if !isBare && cmp.Or(u.Host, u.Region, c.Endpoint, c.Region) == "" {
 		return s3Endpoint{}, fmt.Errorf("%w: it names no host and no region: add one, or set endpoint or region",
 			ErrBadS3URL)
