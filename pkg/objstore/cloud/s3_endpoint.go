@@ -47,10 +47,16 @@ func (c S3Config) resolve() (s3Endpoint, error) {
 		}
 	}
 	// A bare s3:/// says nothing. In a longer URL the host may be an unset variable, so AWS is not assumed.
-	isBare := !strings.Contains(c.URL, "@") && len(u.Buckets) == 0
+	hasKeys := strings.Contains(c.URL, "@")
+	isBare := !hasKeys && len(u.Buckets) == 0
 	if !isBare && cmp.Or(u.Host, u.Region, c.Endpoint, c.Region) == "" {
 		return s3Endpoint{}, fmt.Errorf("%w: it names no host and no region: add one, or set endpoint or region",
 			ErrBadS3URL)
+	}
+	// Other servers get a region, too, so that setting does not show that the keys are meant for AWS.
+	if hasKeys && cmp.Or(u.Host, u.Region, c.Endpoint) == "" {
+		return s3Endpoint{}, fmt.Errorf("%w: it has keys, but no host and no region: add one after the @, or set "+
+			"endpoint", ErrBadS3URL)
 	}
 	t := s3Endpoint{region: c.Region, buckets: c.BucketNames}
 	if err := t.setCredentials(c, u); err != nil {
