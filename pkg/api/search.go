@@ -23,30 +23,35 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	if r.Form.Get("pipes") == "true" {
 		parse = search.Parse
 	}
-	out, err := parse(r.Form.Get("q"))
+	q, err := parse(r.Form.Get("q"))
 	if err != nil {
 		return err
 	}
 	// A client that asks only for notes has the result already, and the lookups need no values of a subsearch.
 	onlyNotes := r.Form.Get("lookups") == "only"
-	if !onlyNotes && (out.HasSubsearch() || out.Pipes().Written != nil) {
-		err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) error {
-			if err := out.Resolve(ctx, a.deps.Querier, interval); err != nil {
+	advice := q.NewAdvice()
+	var description *search.Description
+	if !onlyNotes && (q.HasSubsearch() || q.Pipes().Written != nil) {
+		err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
+			if q, err = q.Resolve(ctx, a.deps.Querier, interval, advice); err != nil {
 				return err
 			}
-			return out.Describe(ctx, a.deps.Querier, interval)
+			description, err = q.Describe(ctx, a.deps.Querier, interval, advice)
+			return err
 		})
 		if err != nil {
 			return err
 		}
 	}
+	out := q.Translation(advice)
+	out.Description = description
 	if r.Form.Get("lookups") == "false" {
 		return writeJSON(w, http.StatusOK, out)
 	}
 
 	r, warnings := withWarnings(r)
 	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) error {
-		out.Advise(ctx, a.deps.Querier, interval)
+		q.Advise(ctx, a.deps.Querier, interval, &out.Advice)
 		return nil
 	})
 	if err != nil {

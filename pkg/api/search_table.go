@@ -34,25 +34,31 @@ func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	var out tableAnswer
+	var q *search.Query
 	r, warnings := withWarnings(r)
 	err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
 		if r.Form.Has("sort") {
 			out.Result, err = a.sortLogQL(ctx, req, r.Form.Get("query"), r.Form.Get("sort"))
 			return err
 		}
-		if out.Translation, err = search.Parse(r.Form.Get("q")); err != nil {
+		if q, err = search.Parse(r.Form.Get("q")); err != nil {
 			return err
 		}
-		out.Result, err = out.Run(ctx, a.deps.Querier, req)
+		advice := q.NewAdvice()
+		if q, err = q.Resolve(ctx, a.deps.Querier, req.Interval, advice); err != nil {
+			return err
+		}
+		out.Result, err = q.Run(ctx, a.deps.Querier, req, advice)
+		out.Translation = q.Translation(advice)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	out.Warnings = warnings.List()
-	if r.Form.Get("lookups") != "false" {
+	if q != nil && r.Form.Get("lookups") != "false" {
 		r, _ = withWarnings(r) // The warnings of the lookups are not about the result.
-		out.Advise(r.Context(), a.deps.Querier, req.Interval)
+		q.Advise(r.Context(), a.deps.Querier, req.Interval, &out.Advice)
 	}
 	if out.Columns != nil {
 		return writeJSON(w, http.StatusOK, out)

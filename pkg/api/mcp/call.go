@@ -117,21 +117,22 @@ func (c *call) translate(ctx context.Context, text string, span model.Interval) 
 	if t.Pipes().Written != nil {
 		return nil, refuse("this search has pipes: pass it to the tool search")
 	}
-	if err := t.Resolve(ctx, guarded{c.deps.Querier, c}, span); err != nil {
+	advice := t.NewAdvice()
+	if t, err = t.Resolve(ctx, guarded{c.deps.Querier, c}, span, advice); err != nil {
 		return nil, err
 	}
 	if _, err := syntax.ParseLog(text); err != nil { // explainEmpty explains a plain selector.
-		t.Advise(ctx, guarded{c.deps.Querier, c}, span)
+		t.Advise(ctx, guarded{c.deps.Querier, c}, span, advice)
 	}
-	c.noteTranslation(t)
-	return syntax.Parse(t.LogQL)
+	c.noteAdvice(advice)
+	return syntax.Parse(t.LogQL())
 }
 
-func (c *call) noteTranslation(t search.Translation) {
-	for _, note := range t.Notes {
+func (c *call) noteAdvice(advice *search.Advice) {
+	for _, note := range advice.Notes {
 		c.out.note("note: %s", quote(note, c.out.width()))
 	}
-	for _, suggestion := range t.Suggestions {
+	for _, suggestion := range advice.Suggestions {
 		c.out.note("did you mean: %s", quote(suggestion, c.out.width()))
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // piped is the tool search for a search with pipes. Its result has no cursor, since it is not in the order of time.
-func (c *call) piped(ctx context.Context, t *search.Translation, around int, direction model.Direction) error {
+func (c *call) piped(ctx context.Context, t *search.Query, around int, direction model.Direction) error {
 	usual := max(1, 10/(1+around))
 	if pipes := t.Pipes(); pipes.IsTable() || pipes.Limit > 0 {
 		usual = maxLines
@@ -21,12 +21,17 @@ func (c *call) piped(ctx context.Context, t *search.Translation, around int, dir
 		return c.args.err
 	}
 	q := guarded{c.deps.Querier, c}
-	res, err := t.Run(ctx, q, search.Request{Interval: c.span, Limit: limit, Direction: direction})
+	advice := t.NewAdvice()
+	t, err := t.Resolve(ctx, q, c.span, advice)
 	if err != nil {
 		return err
 	}
-	t.Advise(ctx, q, c.span)
-	c.noteTranslation(*t)
+	res, err := t.Run(ctx, q, search.Request{Interval: c.span, Limit: limit, Direction: direction}, advice)
+	if err != nil {
+		return err
+	}
+	t.Advise(ctx, q, c.span, advice)
+	c.noteAdvice(advice)
 
 	found := len(res.Rows) + len(res.Lines)
 	if res.Cut {
@@ -44,7 +49,7 @@ func (c *call) piped(ctx context.Context, t *search.Translation, around int, dir
 	for i, s := range res.Lines {
 		page[i] = newEntry(s.Labels, &s.Entries[0])
 	}
-	query, err := syntax.ParseLog(t.LogQL)
+	query, err := syntax.ParseLog(t.LogQL())
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (c *call) search(ctx context.Context) error {
 	limit := c.args.number("limit", max(1, 10/(1+around)), 1, maxLines)
 	at := c.position()
 	if t, err := search.Parse(c.args.text("query")); err == nil && t.Pipes().Written != nil {
-		return c.piped(ctx, &t, around, at.direction)
+		return c.piped(ctx, t, around, at.direction)
 	}
 	query, err := c.logQuery(ctx, c.span)
 	if err != nil {

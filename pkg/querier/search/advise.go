@@ -32,7 +32,8 @@ var errSlowAdvice = errors.New("the lookups took too long")
 // adviser adds the notes of one search.
 type adviser struct {
 	lookups
-	out *Translation
+	parsed *Query
+	advice *Advice
 	// search has the nodes that are being checked.
 	search *searchexpr.Search
 	first  firstLines
@@ -45,25 +46,25 @@ type adviser struct {
 // Advise adds the notes and suggestions that depend on the lines of a time range. If the search finds nothing, a note
 // names the term that is the cause. Whatever it finds, each term that was likely meant otherwise gets a note. A lookup
 // that fails leaves a note, too.
-func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Interval) {
-	if t.search == nil {
+func (q *Query) Advise(ctx context.Context, store Querier, interval model.Interval, advice *Advice) {
+	if q.search == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeoutCause(querier.WithInternalQueries(ctx, ""), adviceTime, errSlowAdvice)
 	defer cancel()
 
-	a := &adviser{lookups: lookups{ctx: ctx, querier: q, interval: interval}, out: t}
+	a := &adviser{lookups: lookups{ctx: ctx, querier: store, interval: interval}, parsed: q, advice: advice}
 	a.samples = map[string][]serviceSample{}
-	for _, sub := range t.search.Subsearches {
-		a.advisePart(t.inner(sub), sub.Fields...)
+	for _, sub := range q.search.Subsearches {
+		a.advisePart(q.inner(sub), sub.Fields...)
 	}
-	a.advisePart(t.outer())
+	a.advisePart(q.outer())
 
 	if a.err != nil && ctx.Err() != nil {
 		a.err = context.Cause(ctx)
 	}
 	if a.err != nil {
-		t.note(fmt.Sprintf("The store could not check the terms of the search against this time range: %v", a.err))
+		advice.note(fmt.Sprintf("The store could not check the terms of the search against this time range: %v", a.err))
 	}
 }
 
@@ -85,7 +86,8 @@ func (a *adviser) advisePart(p part, taken ...string) {
 // adviseNodes checks the nodes without a subsearch. It reports false if they are known to find no line.
 func (a *adviser) adviseNodes(nodes []*searchexpr.Node) bool {
 	hasSubsearch := func(n *searchexpr.Node) bool { return searchexpr.SubsearchesIn(n) != nil }
-	a.search = &searchexpr.Search{Text: a.out.search.Text, Nodes: slices.DeleteFunc(slices.Clone(nodes), hasSubsearch)}
+	nodes = slices.DeleteFunc(slices.Clone(nodes), hasSubsearch)
+	a.search = &searchexpr.Search{Text: a.parsed.search.Text, Nodes: nodes}
 	if len(a.search.Nodes) == 0 && a.selector == "" {
 		return true
 	}
@@ -100,11 +102,15 @@ func (a *adviser) adviseNodes(nodes []*searchexpr.Node) bool {
 // note adds a note, unless it may rest on a lookup that has failed.
 func (a *adviser) note(format string, args ...any) {
 	if a.err == nil {
-		a.out.note(fmt.Sprintf(format, args...))
+		a.advice.note(fmt.Sprintf(format, args...))
 	}
 }
 
-func (a *adviser) text(at searchexpr.Span) string { return a.out.text(at) }
+func (a *adviser) text(at searchexpr.Span) string { return a.parsed.text(at) }
+
+func (a *adviser) suggest(at searchexpr.Span, instead string) {
+	a.advice.suggest(a.search.Text, at, instead)
+}
 
 // explainNothing finds the first term that leaves no line.
 func (a *adviser) explainNothing() {
@@ -181,12 +187,12 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 	if isText(test) && len(values) == 0 && !strings.ContainsAny(test.Text, `"()`) {
 		part := "*" + strings.Join(strings.Fields(strings.ReplaceAll(test.Text, "*", " ")), "*") + "*"
 		if works(name + ":" + part) {
-			a.out.suggest(test.Span, part)
+			a.suggest(test.Span, part)
 			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
 		}
 	}
 	if hidden := t.Label + "_extracted"; isText(test) && works(hidden+":"+a.text(test.Span)) {
-		a.out.suggest(t.NameSpan, hidden)
+		a.suggest(t.NameSpan, hidden)
 		return "A label or metadata named " + name + " hides the field of the line."
 	}
 
@@ -205,9 +211,9 @@ func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) strin
 
 	whole := searchexpr.Span{From: t.NameSpan.From, To: t.Tests[0].To}
 	if phrase := searchexpr.Phrase(a.text(whole)); whole != t.NameSpan && works(phrase) {
-		a.out.suggest(whole, phrase)
+		a.suggest(whole, phrase)
 	} else if near := nearest(t.Typed, a.names()); near != "" {
-		a.out.suggest(t.NameSpan, searchexpr.Quote(near))
+		a.suggest(t.NameSpan, searchexpr.Quote(near))
 	}
 	return reading
 }
@@ -215,7 +221,7 @@ func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) strin
 // nameValues suggests the value that a test may have meant, or else returns a sentence with some values.
 func (a *adviser) nameValues(test *searchexpr.Test, values []string) string {
 	if near := nearest(test.Text, values); near != "" && isText(test) {
-		a.out.suggest(test.Span, searchexpr.Quote(near))
+		a.suggest(test.Span, searchexpr.Quote(near))
 		return ""
 	}
 	return someValues(values)

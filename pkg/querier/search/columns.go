@@ -80,12 +80,12 @@ func isDuration(field string) bool {
 }
 
 // linesIn returns the lines that count in a column, with the labels of their groups.
-func (t *Translation) linesIn(p *part, c *searchexpr.Column) (*syntax.LogQuery, error) {
+func (q *Query) linesIn(p *part, c *searchexpr.Column) (*syntax.LogQuery, error) {
 	var more []string
 	if c.Func == searchexpr.Count && c.Field != "" {
 		more = append(more, searchexpr.Phrase(c.Field)+":*")
 	}
-	lines, err := t.linesOf(p.selector, slices.Concat(p.nodes, c.If), more...)
+	lines, err := q.linesOf(p.selector, slices.Concat(p.nodes, c.If), more...)
 	if err != nil {
 		return nil, err
 	}
@@ -156,10 +156,10 @@ func (f *figure) readsDuration() bool { return f.ReadsNumbers() && isDuration(f.
 
 // figuresOf returns the columns of a part with stats, and the figures behind those that are no groups. One more figure
 // follows them, which counts all lines.
-func (t *Translation) figuresOf(p *part, window time.Duration) (columns []Column, figures []figure, _ error) {
+func (q *Query) figuresOf(p *part, window time.Duration) (columns []Column, figures []figure, _ error) {
 	by := groupLabels(p.pipes.By)
 	for _, c := range append(slices.Clip(p.pipes.Columns), searchexpr.Column{Func: searchexpr.Count}) {
-		lines, err := t.linesIn(p, &c)
+		lines, err := q.linesIn(p, &c)
 		if err != nil {
 			return nil, nil, err
 		}

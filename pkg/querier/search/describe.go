@@ -48,16 +48,18 @@ type DescribedStep struct {
 	Descending bool     `json:"descending,omitempty"`
 }
 
-// Describe sets the Description of a resolved search that has pipes. The units of its numbers are those of the newest
-// lines in a time range.
-func (t *Translation) Describe(ctx context.Context, q Querier, interval model.Interval) error {
+// Describe takes the pipes of a resolved search apart, and returns nil if it has none. The units of its numbers are
+// those of the newest lines in a time range.
+func (q *Query) Describe(
+	ctx context.Context, store Querier, interval model.Interval, advice *Advice,
+) (*Description, error) {
 	const window = 5 * time.Minute
-	if t.Pipes().Written == nil {
-		return nil
+	if q.Pipes().Written == nil {
+		return nil, nil
 	}
-	p := t.outer()
+	p := q.outer()
 	d := &Description{
-		Text:       strings.TrimSpace(t.search.Text[len(t.WithoutPipes()):]),
+		Text:       strings.TrimSpace(q.search.Text[len(q.WithoutPipes()):]),
 		Groups:     []Column{},
 		Figures:    []DescribedFigure{},
 		Steps:      describeSteps(&p.pipes),
@@ -67,34 +69,33 @@ func (t *Translation) Describe(ctx context.Context, q Querier, interval model.In
 		Limit:      p.pipes.Limit,
 	}
 	// A column without a name is named by its text, so a subsearch within the pipes stays as it is.
-	if t.HasSubsearch() {
-		all := &searchexpr.Node{Span: searchexpr.Span{To: len(t.search.Text)}, Children: p.nodes}
-		d.Resolved = t.resolved(all)
+	if q.HasSubsearch() {
+		all := &searchexpr.Node{Span: searchexpr.Span{To: len(q.search.Text)}, Children: p.nodes}
+		d.Resolved = q.resolved(all)
 	}
-	t.Description = d
 	if p.pipes.Columns == nil {
-		return nil
+		return d, nil
 	}
-	columns, figures, err := t.figuresOf(&p, window)
+	columns, figures, err := q.figuresOf(&p, window)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	d.Groups, d.Count = columns[:len(p.pipes.By)], figures[len(figures)-1].query.String()
 
-	l := &lookups{ctx: querier.WithInternalQueries(ctx, ""), querier: q, interval: interval}
+	l := &lookups{ctx: querier.WithInternalQueries(ctx, ""), querier: store, interval: interval}
 	units := map[string]string{}
 	for i, column := range columns[len(p.pipes.By):] {
 		f := figures[i]
 		described := DescribedFigure{Column: column, Text: f.Text}
 		if f.ReadsNumbers() {
-			lines, err := t.linesIn(&part{selector: p.selector, nodes: p.nodes},
+			lines, err := q.linesIn(&part{selector: p.selector, nodes: p.nodes},
 				&searchexpr.Column{Func: searchexpr.Count, Field: f.Field, If: f.If})
 			if err != nil {
-				return err
+				return nil, err
 			}
 			key := lines.String()
 			if _, known := units[key]; !known {
-				units[key] = t.sampledUnit(l, lines, f.Field)
+				units[key] = advice.sampledUnit(l, lines, f.Field)
 			}
 			// A rule or a panel keeps only the LogQL, so the name of the unwrapped label tells the unit.
 			label := strings.TrimSuffix("__value_"+units[key], "_")
@@ -104,7 +105,7 @@ func (t *Translation) Describe(ctx context.Context, q Querier, interval model.In
 		}
 		d.Figures = append(d.Figures, described)
 	}
-	return nil // If a lookup has failed, a unit is missing. The query of the column then reports the cause.
+	return d, nil // If a lookup has failed, a unit is missing. The query of the column then reports the cause.
 }
 
 func describeSteps(pipes *searchexpr.Pipes) []DescribedStep {
@@ -123,7 +124,7 @@ func describeSteps(pipes *searchexpr.Pipes) []DescribedStep {
 }
 
 // sampledUnit returns the unit that a field has in the newest lines, or without such lines the unit of its name.
-func (t *Translation) sampledUnit(l *lookups, lines *syntax.LogQuery, field string) string {
+func (a *Advice) sampledUnit(l *lookups, lines *syntax.LogQuery, field string) string {
 	if isDuration(field) {
 		return unitSeconds // A rule must mean the same when a service with another unit appears.
 	}
@@ -135,5 +136,5 @@ func (t *Translation) sampledUnit(l *lookups, lines *syntax.LogQuery, field stri
 	if len(written) == 0 {
 		return unitOfName(field)
 	}
-	return t.commonUnit(field, written)
+	return a.commonUnit(field, written)
 }

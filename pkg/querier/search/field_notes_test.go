@@ -11,12 +11,13 @@ import (
 // notes runs a search with its lookups.
 func (s *store) notes(text string) []string {
 	s.t.Helper()
-	t, err := Parse(text)
+	advice := s.parse(text).NewAdvice()
+	q, err := s.parse(text).Resolve(s.ctx, s.querier, s.interval, advice)
 	require.NoError(s.t, err, text)
-	_, err = t.Run(s.ctx, s.querier, Request{Interval: s.interval})
+	_, err = q.Run(s.ctx, s.querier, Request{Interval: s.interval}, advice)
 	require.NoError(s.t, err, text)
-	t.Advise(s.ctx, s.querier, s.interval)
-	return t.Notes
+	q.Advise(s.ctx, s.querier, s.interval, advice)
+	return advice.Notes
 }
 
 func TestMissingFieldGetsANoteInEachPlace(t *testing.T) {

@@ -110,7 +110,7 @@ func TestMessyLinesBeyondTheLimits(t *testing.T) {
 		for range testshort.Rounds(150) {
 			text := m.search(m.IntN(3))
 			var want []int
-			search := &searchexpr.Node{Children: s.translate(text).search.Nodes}
+			search := &searchexpr.Node{Children: s.parse(text).search.Nodes}
 			for i := range entries {
 				if entries[i].matches(search) {
 					want = append(want, i)

@@ -38,12 +38,14 @@ func TestLongListsAgainstPlain(t *testing.T) {
 		for _, name := range []string{"id", "*"} {
 			parsed, err := Parse("service:proxy " + name + ":in(service:api | fields id) | stats count()")
 			require.NoError(t, err)
-			require.NoError(t, parsed.Resolve(s.ctx, s.querier, s.interval))
-			require.Equal(t, want, s.find(parsed.LogQL), "a list finds other lines with seed %d", seed)
+			parsed, err = parsed.Resolve(s.ctx, s.querier, s.interval, &Advice{})
+			require.NoError(t, err)
+			require.Equal(t, want, s.find(parsed.LogQL()), "a list finds other lines with seed %d", seed)
 
-			require.NoError(t, parsed.Describe(s.ctx, s.querier, s.interval))
-			require.NotContains(t, parsed.Description.Resolved, "in(")
-			require.EqualValues(t, len(want), s.table(parsed.Description.Resolved).Rows[0].Figures[0])
+			d, err := parsed.Describe(s.ctx, s.querier, s.interval, &Advice{})
+			require.NoError(t, err)
+			require.NotContains(t, d.Resolved, "in(")
+			require.EqualValues(t, len(want), s.table(d.Resolved).Rows[0].Figures[0])
 		}
 	}
 }

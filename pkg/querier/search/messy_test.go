@@ -162,10 +162,10 @@ func passes(test searchexpr.Test, value string) bool {
 func TestMessyLines(t *testing.T) {
 	testshort.Skip(t)
 	m := mess{rand.New(rand.NewPCG(seed(), 64))}
-	translations := make([]Translation, 150)
+	translations := make([]*Query, 150)
 	for i := range translations {
 		var err error
-		translations[i], err = Translate(m.search(m.IntN(3)))
+		translations[i], err = Parse(m.search(m.IntN(3)))
 		require.NoError(t, err)
 	}
 
@@ -184,8 +184,8 @@ func TestMessyLines(t *testing.T) {
 					want = append(want, i)
 				}
 			}
-			require.Equal(t, want, s.find(tr.LogQL), "%s: %s", name, tr.LogQL)
-			require.Equal(t, want, s.find(tr.LogQL), "%s, with cached columns: %s", name, tr.LogQL)
+			require.Equal(t, want, s.find(tr.LogQL()), "%s: %s", name, tr.LogQL())
+			require.Equal(t, want, s.find(tr.LogQL()), "%s, with cached columns: %s", name, tr.LogQL())
 		}
 
 		for _, field := range slices.Repeat(messyNames, 3) {

@@ -64,7 +64,7 @@ func (a *adviser) checkServiceWord(n *searchexpr.Node, services func() []string)
 	isBare := searchexpr.Quote(word) == word && strings.HasSuffix(a.text(n.Span), word)
 	if isBare && len(services()) > 1 && slices.Contains(services(), word) {
 		a.note("%q is searched for as a word. It is also the name of a service.", word)
-		a.out.suggest(searchexpr.Span{From: n.To - len(word), To: n.To}, "service:"+word)
+		a.suggest(searchexpr.Span{From: n.To - len(word), To: n.To}, "service:"+word)
 	}
 }
 
@@ -77,7 +77,7 @@ func (a *adviser) checkNegatedWord(n *searchexpr.Node, others []string) {
 	}
 	if a.glance().lineWith(expr, append(others, searchexpr.Phrase(text))...) != "" {
 		a.note("%s", searchexpr.NegationNote(text))
-		a.out.suggest(n.Span, searchexpr.Phrase(text))
+		a.suggest(n.Span, searchexpr.Phrase(text))
 	}
 }
 
@@ -235,7 +235,7 @@ func (c *check) checkAsText() {
 	if text := c.text(whole); strings.Contains(strings.ToLower(line), strings.ToLower(text)) {
 		c.note("%s is read as the field %s. Some lines have this text elsewhere: put it in quotes to match them.",
 			text, c.name())
-		c.out.suggest(whole, searchexpr.Phrase(text))
+		c.suggest(whole, searchexpr.Phrase(text))
 		return
 	}
 	c.note("Some lines have %s with the value %s, but not as the field of that name. "+

@@ -48,16 +48,13 @@ type Result struct {
 	Cut bool `json:"cut"`
 }
 
-// Run returns the result of a search with its pipes, and adds notes about it. The warnings go to querier.Warn.
-func (t *Translation) Run(ctx context.Context, q Runner, req Request) (Result, error) {
-	if t.search == nil {
-		return Result{}, syntax.NewError(t.LogQL, 0, "expected a search, and this is LogQL",
+// Run returns the result of a resolved search with its pipes. The warnings go to querier.Warn.
+func (q *Query) Run(ctx context.Context, runner Runner, req Request, advice *Advice) (Result, error) {
+	if q.search == nil {
+		return Result{}, syntax.NewError(q.logQL, 0, "expected a search, and this is LogQL",
 			"write the terms without stages, as in service:api | stats count()")
 	}
-	if err := t.Resolve(ctx, q, req.Interval); err != nil {
-		return Result{}, err
-	}
-	r, err := t.begin(ctx, q, req, t.outer())
+	r, err := q.begin(ctx, runner, req, q.outer(), advice)
 	if err != nil {
 		return Result{}, err
 	}
@@ -83,10 +80,10 @@ type part struct {
 	pipes    searchexpr.Pipes
 }
 
-func (t *Translation) outer() part { return part{t.selector, t.search.Nodes, t.search.Pipes} }
+func (q *Query) outer() part { return part{q.selector, q.search.Nodes, q.search.Pipes} }
 
-func (t *Translation) inner(s *searchexpr.Subsearch) part {
-	return part{t.text(s.Selector), s.Nodes, s.Pipes}
+func (q *Query) inner(s *searchexpr.Subsearch) part {
+	return part{q.text(s.Selector), s.Nodes, s.Pipes}
 }
 
 // run computes the result of one part. Its queries run one after the other, since each uses all processors.
@@ -95,18 +92,21 @@ type run struct {
 	Request
 	ctx    context.Context
 	runner Runner
-	out    *Translation
+	parsed *Query
+	advice *Advice
+	// mixed has the fields whose numbers have different units.
+	mixed []string
 	// lines selects the lines of the part, and maxLines is the most of them that may be returned.
 	lines    *syntax.LogQuery
 	maxLines int
 }
 
-func (t *Translation) begin(ctx context.Context, q Runner, req Request, p part) (*run, error) {
-	lines, err := t.linesOf(p.selector, p.nodes)
+func (q *Query) begin(ctx context.Context, runner Runner, req Request, p part, advice *Advice) (*run, error) {
+	lines, err := q.linesOf(p.selector, p.nodes)
 	if err != nil {
 		return nil, err
 	}
-	r := &run{part: p, Request: req, runner: q, out: t, lines: lines}
+	r := &run{part: p, Request: req, runner: runner, parsed: q, advice: advice, lines: lines}
 	err = r.admit(ctx)
 	return r, err
 }

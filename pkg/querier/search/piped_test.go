@@ -32,8 +32,11 @@ func (s *store) piped(q Runner, text string) (out Result, said string, err error
 		return out, "", err
 	}
 	ctx, warnings := querier.WithWarnings(s.ctx)
-	out, err = t.Run(ctx, q, Request{Interval: s.interval, Direction: model.Backward})
-	return out, strings.Join(append(t.Notes, warnings.List()...), "\n"), err
+	advice := t.NewAdvice()
+	if t, err = t.Resolve(ctx, q, s.interval, advice); err == nil {
+		out, err = t.Run(ctx, q, Request{Interval: s.interval, Direction: model.Backward}, advice)
+	}
+	return out, strings.Join(append(advice.Notes, warnings.List()...), "\n"), err
 }
 
 func (s *store) table(text string) Result {
@@ -398,7 +401,7 @@ func FuzzPipes(f *testing.F) {
 			require.NoError(t, err, c.LogQL)
 		}
 		parsed, _ := Parse(text)
-		parsed.Advise(s.ctx, s.querier, s.interval)
+		parsed.Advise(s.ctx, s.querier, s.interval, &Advice{})
 	})
 }
 
@@ -427,8 +430,8 @@ func TestDescription(t *testing.T) {
 	s := payments(t, limits.DefaultLimits())
 	parsed, err := Parse("* | stats by (user) max(took) as t, sum(absent_ms) | WHERE t>1 | sort t desc ")
 	require.NoError(t, err)
-	require.NoError(t, parsed.Describe(s.ctx, s.querier, s.interval))
-	d := parsed.Description
+	d, err := parsed.Describe(s.ctx, s.querier, s.interval, &Advice{})
+	require.NoError(t, err)
 	require.Equal(t,
 		[]DescribedStep{{"where t>1", []string{"t"}, false}, {"sort t desc", []string{"t"}, true}}, d.Steps)
 	require.Equal(t, "max(took)", d.Figures[0].Text)
@@ -456,8 +459,5 @@ func TestFieldsWithSeveralValues(t *testing.T) {
 	s.add(serviceStream("a"), `{"@type":"A","type":"B","items":[{"qty":1},{"qty":50}]}`)
 	const text = "* | stats max(items.qty) as n by @type, type"
 	require.Equal(t, `@type,type,n [["A","B",1]]`, s.cells(text))
-	parsed, err := Parse(text)
-	require.NoError(t, err)
-	parsed.Advise(s.ctx, s.querier, s.interval)
-	require.Equal(t, []string{"Some lines have several values of items.qty, and only the first counts."}, parsed.Notes)
+	require.Equal(t, []string{"Some lines have several values of items.qty, and only the first counts."}, s.notes(text))
 }

@@ -19,38 +19,39 @@ import (
 	"logstore/pkg/querier"
 )
 
-// Resolve runs the subsearches in a time range, and completes the LogQL with their values. It fails unless it has all
+// Resolve runs the subsearches in a time range, and returns the search with their values. It fails unless it has all
 // values: with a part of them, a negated term would even find too many lines.
-func (t *Translation) Resolve(ctx context.Context, q Runner, interval model.Interval) error {
-	if !t.HasSubsearch() {
-		return nil
+func (q *Query) Resolve(ctx context.Context, runner Runner, interval model.Interval, advice *Advice) (*Query, error) {
+	if !q.HasSubsearch() {
+		return q, nil
 	}
-	t.lists = map[*searchexpr.Subsearch]string{}
+	out := *q
+	out.lists = map[*searchexpr.Subsearch]string{}
 	count, size := 0, 0
-	for _, sub := range slices.Backward(t.search.Subsearches) {
+	for _, sub := range slices.Backward(q.search.Subsearches) {
 		ctx, warnings := querier.WithWarnings(ctx)
-		r, err := t.begin(ctx, q, Request{Interval: interval, Direction: model.Backward}, t.inner(sub))
+		r, err := out.begin(ctx, runner, Request{Interval: interval, Direction: model.Backward}, q.inner(sub), advice)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		values, err := r.listOf(sub)
 		if err != nil {
-			return err
+			return nil, err
 		}
 
 		found := english.Plural(len(values), "value") + " of " + strings.Join(sub.Fields, ", ")
 		if list := warnings.List(); len(list) > 0 {
-			return fmt.Errorf("%w: the search in in(…) has found %s, but these may not be all; try again later, or "+
+			return nil, fmt.Errorf("%w: the search in in(…) has found %s, but these may not be all; try again later, or "+
 				"narrow it: %s", completeness.ErrIncomplete, found, strings.Join(list, "; "))
 		}
-		t.lists[sub] = sub.List(values)
-		count, size = count+len(values), size+len(t.lists[sub])
+		out.lists[sub] = sub.List(values)
+		count, size = count+len(values), size+len(out.lists[sub])
 		if count > searchexpr.MaxFoundValues || size > searchexpr.MaxFoundBytes {
-			return tooManyValues(found + " with " + bytesize.Short(float64(len(t.lists[sub]))))
+			return nil, tooManyValues(found + " with " + bytesize.Short(float64(len(out.lists[sub]))))
 		}
-		t.note("The search in in(…) finds " + found + ".")
+		advice.note("The search in in(…) finds " + found + ".")
 	}
-	return t.setLogQL()
+	return &out, out.setLogQL()
 }
 
 func tooManyValues(found string) error {
@@ -81,7 +82,7 @@ func (r *run) listOf(sub *searchexpr.Subsearch) ([]string, error) {
 		}
 	}
 	if len(noIDs) > 0 {
-		r.out.note(fmt.Sprintf("*:in(…) looks only for IDs, and leaves out %s.%s To find such values, name the field.",
+		r.advice.note(fmt.Sprintf("*:in(…) looks only for IDs, and leaves out %s.%s To find such values, name the field.",
 			english.Plural(len(noIDs), "other value"), someValues(slices.Sorted(maps.Keys(noIDs)))))
 	}
 	return slices.Sorted(maps.Keys(distinct)), nil
@@ -128,7 +129,7 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 	}
 	for i := range counts {
 		if add(counts[i].Labels.Get(label)); counts[i].Labels.IsEmpty() && len(counts) > 1 {
-			r.out.note(fmt.Sprintf("%s is missing in %s of the inner search.",
+			r.advice.note(fmt.Sprintf("%s is missing in %s of the inner search.",
 				searchexpr.Quote(field), english.Plural(int(counts[i].Points[0].V), "line")))
 		}
 	}
@@ -136,12 +137,12 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 }
 
 // resolved returns the text of a node, with lists in place of its subsearches.
-func (t *Translation) resolved(n *searchexpr.Node) string {
+func (q *Query) resolved(n *searchexpr.Node) string {
 	var text strings.Builder
 	from := n.From
 	for _, sub := range searchexpr.SubsearchesIn(n) {
-		text.WriteString(t.search.Text[from:sub.From] + t.lists[sub])
+		text.WriteString(q.search.Text[from:sub.From] + q.lists[sub])
 		from = sub.To
 	}
-	return text.String() + t.search.Text[from:n.To]
+	return text.String() + q.search.Text[from:n.To]
 }

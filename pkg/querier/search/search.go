@@ -12,28 +12,15 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-// Translation is the LogQL of a search. Notes, Suggestions and Terms are never nil.
-type Translation struct {
-	LogQL string `json:"logql"`
-	// Notes say how parts of the search were read, and which of them match nothing.
-	Notes []string `json:"notes"`
-	// Suggestions are searches that may have been meant.
-	Suggestions []string `json:"suggestions"`
-	// Terms are the parts of the search that must all match, as they were typed.
-	Terms []string `json:"terms"`
-	// Highlights are regular expressions for the text that the search asks for.
-	Highlights []string `json:"highlights,omitempty"`
-	// Focus has the matchers that the terms would be if their names were stream labels. See the function Focus.
-	Focus []string `json:"focus,omitempty"`
-	// Description is set by Describe.
-	Description *Description `json:"pipes,omitempty"`
-
-	// search is nil if the text was LogQL. selector is the one that the text begins with, if any.
+// Query is a parsed search, or LogQL. It is immutable.
+type Query struct {
+	// logQL selects the lines before the pipes. It is empty until the subsearches are resolved.
+	logQL string
+	// search is nil if the text is LogQL. selector is the one that the text begins with, if any.
 	search   *searchexpr.Search
 	selector string
-	// lists has what replaces each subsearch, and mixed the fields whose numbers have different units.
+	// lists has what replaces each subsearch.
 	lists map[*searchexpr.Subsearch]string
-	mixed []string
 }
 
 var (
@@ -56,23 +43,13 @@ func IsLogQL(text string) bool {
 	return isLike
 }
 
-// Translate returns the LogQL of a search without pipes and subsearches. A LogQL query stays as it is. The error for a
-// text that is not understood is a *syntax.ParseError.
-func Translate(text string) (Translation, error) {
-	out, err := ParseLines(text)
-	if err != nil || out.search == nil {
-		return out, err
-	}
-	return out, asParseError(out.search.Text, out.search.RefuseSubsearch())
-}
-
 // ParseLines is Parse for a caller that cannot run pipes.
-func ParseLines(text string) (Translation, error) {
-	out, err := Parse(text)
-	if err != nil || out.search == nil {
-		return out, err
+func ParseLines(text string) (*Query, error) {
+	q, err := Parse(text)
+	if err != nil || q.search == nil {
+		return q, err
 	}
-	return out, asParseError(out.search.Text, out.search.RefusePipes())
+	return q, asParseError(q.search.Text, q.search.RefusePipes())
 }
 
 func asParseError(text string, problem *searchexpr.Error) error {
@@ -82,75 +59,63 @@ func asParseError(text string, problem *searchexpr.Error) error {
 	return syntax.NewError(text, problem.Offset, problem.Message, problem.Hint)
 }
 
-// Parse is Translate for any search. The LogQL selects the lines before the pipes. If there are subsearches, it is
-// empty until Resolve or Run.
-func Parse(text string) (Translation, error) {
-	out := Translation{LogQL: text, Notes: []string{}, Suggestions: []string{}, Terms: []string{}}
-	text = strings.ToValidUTF8(text, "\uFFFD")
-	if IsLogQL(text) {
-		_, err := syntax.Parse(text)
-		return out, err
+// Parse reads a search or LogQL. The error for a text that is not understood is a *syntax.ParseError.
+func Parse(text string) (*Query, error) {
+	valid := strings.ToValidUTF8(text, "\uFFFD")
+	if IsLogQL(valid) {
+		_, err := syntax.Parse(valid)
+		return &Query{logQL: text}, err
 	}
 
-	if out.selector = searchexpr.LeadingSelector.FindString(text); out.selector != "" {
-		out.Terms = append(out.Terms, strings.TrimSpace(out.selector))
-		if _, err := syntax.ParseMatchers(out.selector); err != nil {
-			return out, err
-		}
+	selector := searchexpr.LeadingSelector.FindString(valid)
+	if _, err := syntax.ParseMatchers(cmp.Or(selector, "{}")); err != nil {
+		return nil, err
 	}
-	search, problem := searchexpr.ParsePiped(text, len(out.selector))
+	search, problem := searchexpr.ParsePiped(valid, len(selector))
 	if problem != nil {
-		return out, asParseError(text, problem)
+		return nil, asParseError(valid, problem)
 	}
-	out.search = search
-	out.Terms = append(out.Terms, typed(search, search.Nodes)...)
-	for _, remark := range search.Remarks {
-		out.note(remark.Note)
-		out.suggest(remark.Span, remark.Instead)
+	q := &Query{search: search, selector: selector}
+	if q.HasSubsearch() {
+		return q, nil
 	}
-
-	out.Highlights = Highlights(search.Nodes)
-	for _, m := range asMatchers(search) {
-		out.Focus = append(out.Focus, m.String())
-	}
-	if out.LogQL = ""; out.HasSubsearch() {
-		return out, nil
-	}
-	err := out.setLogQL()
-	return out, err
+	return q, q.setLogQL()
 }
 
+// LogQL returns the query for the lines before the pipes. If there are subsearches, only the result of Resolve has it.
+func (q *Query) LogQL() string { return q.logQL }
+
 // HasSubsearch reports whether the search takes values from another search.
-func (t *Translation) HasSubsearch() bool { return t.search != nil && t.search.Subsearches != nil }
+func (q *Query) HasSubsearch() bool { return q.search != nil && q.search.Subsearches != nil }
 
 // Pipes returns the pipes of the search. LogQL has none.
-func (t *Translation) Pipes() searchexpr.Pipes {
-	if t.search == nil {
+func (q *Query) Pipes() searchexpr.Pipes {
+	if q.search == nil {
 		return searchexpr.Pipes{}
 	}
-	return t.search.Pipes
+	return q.search.Pipes
 }
 
 // WithoutPipes returns the text before the first bar of a search that has pipes.
-func (t *Translation) WithoutPipes() string {
-	before := t.search.Text[:t.search.Pipes.Written[0].From]
+func (q *Query) WithoutPipes() string {
+	before := q.search.Text[:q.search.Pipes.Written[0].From]
 	return before[:strings.LastIndexByte(before, '|')]
 }
 
-func (t *Translation) text(at searchexpr.Span) string { return t.search.Text[at.From:at.To] }
+func (q *Query) text(at searchexpr.Span) string { return q.search.Text[at.From:at.To] }
 
-func (t *Translation) setLogQL() error {
-	lines, err := t.linesOf(t.selector, t.search.Nodes)
+func (q *Query) setLogQL() error {
+	lines, err := q.linesOf(q.selector, q.search.Nodes)
 	if err != nil {
 		return err
 	}
-	t.LogQL = lines.String()
+	q.logQL = lines.String()
 	return nil
 }
 
 // linesOf returns the query for a selector, which may be empty, some nodes of the search, and more terms. Only a term
 // about service_name means exactly what a matcher means.
-func (t *Translation) linesOf(selector string, nodes []*searchexpr.Node, more ...string) (*syntax.LogQuery, error) {
+func (q *Query) linesOf(selector string, nodes []*searchexpr.Node, more ...string) (*syntax.LogQuery, error) {
 	matchers, err := syntax.ParseMatchers(cmp.Or(selector, "{}"))
 	if err != nil {
 		return nil, err
@@ -160,7 +125,7 @@ func (t *Translation) linesOf(selector string, nodes []*searchexpr.Node, more ..
 		if m := n.Matcher(); m != nil && n.Term.Kind == searchexpr.StreamLabel {
 			matchers = append(matchers, m)
 		} else if !n.MatchesAll() {
-			terms = append(terms, t.resolved(n))
+			terms = append(terms, q.resolved(n))
 		}
 	}
 	return syntax.ParseLog(queryOf(matchers, append(terms, more...)).String()) // LogQL has limits of its own.
@@ -179,28 +144,6 @@ func queryOf(matchers []*labels.Matcher, terms []string) *syntax.LogQuery {
 	return query
 }
 
-// Highlights returns regular expressions for the text that some nodes ask for.
-func Highlights(nodes []*searchexpr.Node) (out []string) {
-	for _, n := range nodes {
-		if n.Not || n.IDs {
-			continue
-		}
-		out = append(out, Highlights(n.Children)...)
-		for _, word := range n.Words {
-			out = append(out, "(?i)"+word.Regexp())
-		}
-		if n.Term == nil || n.Term.Kind != searchexpr.Field || n.Term.Found {
-			continue
-		}
-		for i := range n.Term.Tests {
-			if test := &n.Term.Tests[i]; isText(test) {
-				out = append(out, `\b`+regexp.QuoteMeta(test.Text)+`\b`)
-			}
-		}
-	}
-	return out
-}
-
 func typed(search *searchexpr.Search, nodes []*searchexpr.Node) (out []string) {
 	for _, n := range nodes {
 		out = append(out, search.Text[n.From:n.To])
@@ -215,18 +158,4 @@ func conjunction(terms []string) string {
 		return text
 	}
 	return "(" + strings.Join(terms, ") (") + ")"
-}
-
-func (t *Translation) note(text string) {
-	if !slices.Contains(t.Notes, text) {
-		t.Notes = append(t.Notes, text)
-	}
-}
-
-// suggest proposes the search with another text in place of a span, unless that text is empty.
-func (t *Translation) suggest(at searchexpr.Span, instead string) {
-	text := t.search.Text[:at.From] + instead + t.search.Text[at.To:]
-	if instead != "" && text != t.search.Text && !slices.Contains(t.Suggestions, text) {
-		t.Suggestions = append(t.Suggestions, text)
-	}
 }

@@ -215,8 +215,8 @@ func (brokenQuerier) Query(context.Context, engine.Request) (engine.Result, erro
 
 func TestFailedLookup(t *testing.T) {
 	s := smallShop(t)
-	got := s.translate("tags:gift")
-	got.Advise(s.ctx, brokenQuerier{s.querier}, s.interval)
+	got := &Advice{}
+	s.parse("tags:gift").Advise(s.ctx, brokenQuerier{s.querier}, s.interval, got)
 	require.Len(t, got.Notes, 1)
 	require.Contains(t, got.Notes[0], errBroken.Error())
 }
@@ -232,10 +232,10 @@ func FuzzTranslate(f *testing.F) {
 	s := smallShop(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		s.t = t
-		got, err := Translate(text)
+		_, err := Translate(text)
 		if err != nil {
 			require.IsType(t, &syntax.ParseError{}, err, err.Error())
-		} else if got.search != nil {
+		} else if s.parse(text).search != nil {
 			s.find(s.advise(text).LogQL)
 		}
 	})

@@ -109,8 +109,15 @@ func (s *store) translate(text string) Translation {
 func (s *store) advise(text string) Translation {
 	s.t.Helper()
 	out := s.translate(text)
-	out.Advise(s.ctx, s.querier, s.interval)
+	s.parse(text).Advise(s.ctx, s.querier, s.interval, &out.Advice)
 	return out
+}
+
+func (s *store) parse(text string) *Query {
+	s.t.Helper()
+	q, err := Parse(text)
+	require.NoError(s.t, err, text)
+	return q
 }
 
 func (s *store) run(p difftest.Params) engine.Result {

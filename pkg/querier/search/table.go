@@ -34,7 +34,7 @@ func (r *run) table() (out Result, err error) {
 // The count of all lines comes after all other counts. It has the groups for which no column has a value, and if late
 // lines arrive meanwhile, no other count has more lines than it has.
 func (r *run) stats() (Result, error) {
-	columns, figures, err := r.out.figuresOf(&r.part, r.window())
+	columns, figures, err := r.parsed.figuresOf(&r.part, r.window())
 	if err != nil {
 		return Result{}, err
 	}

@@ -77,20 +77,22 @@ func linesByUnit(counts engine.Vector) map[string]int {
 func (r *run) unitOf(field string, counts engine.Vector) string {
 	lines := linesByUnit(counts)
 	if n := lines[searchexpr.NoNumber]; n > 0 {
-		r.out.note(fmt.Sprintf("Left out: %s whose %s is no number.",
+		r.advice.note(fmt.Sprintf("Left out: %s whose %s is no number.",
 			english.Plural(n, "line"), searchexpr.Quote(field)))
 	}
-	return r.out.commonUnit(field, lines)
+	if _, _, mixed := kindsOf(field, lines); mixed {
+		r.mixed = append(r.mixed, field)
+	}
+	return r.advice.commonUnit(field, lines)
 }
 
 // commonUnit returns the unit that all numbers of a field have, given the lines of each unit, or else adds a note.
-func (t *Translation) commonUnit(field string, lines map[string]int) string {
+func (a *Advice) commonUnit(field string, lines map[string]int) string {
 	unit, kinds, mixed := kindsOf(field, lines)
 	if !mixed {
 		return unit
 	}
-	t.mixed = append(t.mixed, field)
-	t.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
+	a.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
 		"so they may not be comparable. Search one service at a time.",
 		searchexpr.Quote(field), strings.Join(kinds, " and ")))
 	return ""

@@ -27,12 +27,15 @@ func (q *query) givenLimit() (limit int) {
 func (q *query) pipes(
 	ctx context.Context, io *cli.IO, cl *client.Client, text string,
 ) (rest string, done bool, _ error) {
-	parsed, problem := search.Parse(text) // The store reports errors: a newer one may accept more.
+	parsed, problem := search.Parse(text)
+	if problem != nil {
+		return text, false, nil //nolint:nilerr // The store reports the error: a newer one may accept more.
+	}
 	pipes := parsed.Pipes()
 	switch {
 	case q.tail && parsed.HasSubsearch():
 		return "", true, errors.New(searchexpr.NeedsRange)
-	case problem != nil || pipes.Written == nil:
+	case pipes.Written == nil:
 		return text, false, nil
 	case q.tail:
 		return "", true, errors.New("a live tail has no end, so it cannot have pipes: leave them out")
