@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
 
@@ -95,18 +95,7 @@ func (c *DeletePreview) count(ctx context.Context, query *syntax.LogQuery, r del
 func countLines(
 	ctx context.Context, e *engine.Engine, source logql.Queryable, query *syntax.LogQuery, r deletes.Request, lim engine.Limits,
 ) (int64, error) {
-	// A line with an error that the log query returns would fail the count.
-	dropErrors := &syntax.Drop{Items: []syntax.LabelItem{{Name: "__error__"}, {Name: "__error_details__"}}}
-	counted := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages}
-	if slices.ContainsFunc(query.Stages, func(st syntax.Stage) bool { _, ok := st.(*syntax.LineFilter); return !ok }) {
-		counted.Stages = append(slices.Clip(query.Stages), dropErrors)
-	}
-	// A window is open at its beginning.
-	window := &syntax.RangeAggregation{Op: "count_over_time", Query: counted, Range: time.Duration(r.Last - r.First + 1)}
-	res, err := e.Run(ctx, source, engine.MetricRequest{
-		Query:   engine.Query{Expr: &syntax.VectorAggregation{Op: "sum", Expr: window}, Start: r.Last, End: r.Last},
-		Instant: true,
-	}, lim)
+	res, err := e.Run(ctx, source, engine.CountRequest(query, model.Interval{Start: r.First, End: r.Last + 1}), lim)
 	n := int64(0)
 	if v, ok := res.Value.(engine.Vector); ok {
 		for i := range v {

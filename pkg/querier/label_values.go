@@ -98,7 +98,7 @@ func (q *Querier) metadataOfLabel(ctx context.Context, ids []string, name string
 	}
 	var total engine.Vector
 	count := func(ctx context.Context, _ *runningQuery) (err error) {
-		total, err = q.countLinesBy(ctx, "", linesWithMetadata(r.Matchers, name), rounded)
+		total, err = q.countLinesBy(ctx, linesWithMetadata(r.Matchers, name), rounded)
 		return err
 	}
 	err = q.attend(WithInternalQueries(ctx, ""), ids, runningOf("labels", r.Matchers, r.Interval), count)

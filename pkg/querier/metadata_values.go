@@ -150,7 +150,7 @@ func (s *metadataSearch) addNewest(ctx context.Context, within model.Interval) (
 
 // addCounted adds the values of all lines in a time range.
 func (s *metadataSearch) addCounted(ctx context.Context, within model.Interval) error {
-	vector, err := s.q.countLinesBy(ctx, s.name, s.query, within)
+	vector, err := s.q.countLinesBy(ctx, s.query, within, s.name)
 	for _, series := range vector {
 		if err := s.add(series.Labels.Get(s.name)); err != nil {
 			return err
@@ -159,21 +159,11 @@ func (s *metadataSearch) addCounted(ctx context.Context, within model.Interval) 
 	return err
 }
 
-// countLinesBy counts the lines of a query in a time range by a name, or all together if the name is empty.
+// countLinesBy counts the lines of a query in a time range by some names.
 func (q *Querier) countLinesBy(
-	ctx context.Context, name string, query *syntax.LogQuery, within model.Interval,
+	ctx context.Context, query *syntax.LogQuery, within model.Interval, names ...string,
 ) (engine.Vector, error) {
-	// The range of a metric query includes its end, but not its start.
-	text := fmt.Sprintf("sum by (%s) (count_over_time(%s [%dns]))", name, query, within.End-within.Start)
-	expr, err := syntax.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	last := within.End - 1
-	res, err := q.Query(ctx, engine.MetricRequest{
-		Query:   engine.Query{Expr: expr, Text: text, Start: last, End: last},
-		Instant: true,
-	})
+	res, err := q.Query(ctx, engine.CountRequest(query, within, names...))
 	if err != nil {
 		return nil, err
 	}

@@ -183,17 +183,6 @@ func (c *call) entries(
 	return inOrder(streams, direction), err
 }
 
-// counting returns the metric query that counts the lines of a log query in a window, by the values of a label.
-func counting(query *syntax.LogQuery, label string, window time.Duration) string {
-	text := query.String()
-	// A line that a parser cannot read is in the result of a log query, but its error would fail a metric query.
-	if slices.ContainsFunc(query.Stages, isStage[*syntax.JSONParser]) &&
-		!slices.ContainsFunc(query.Stages, isStage[*syntax.Drop]) {
-		text += " | drop __error__, __error_details__"
-	}
-	return fmt.Sprintf("sum by (%s) (count_over_time(%s [%s]))", labelName(label), text, windowText(window))
-}
-
 func isStage[T syntax.Stage](s syntax.Stage) bool {
 	_, ok := s.(T)
 	return ok
@@ -208,15 +197,12 @@ type valueCount struct {
 // frequent returns the values of a label in the lines of a query, the most frequent first, and at most limit of them.
 func (c *call) frequent(ctx context.Context, query *syntax.LogQuery, label string, limit int) ([]valueCount, error) {
 	window := time.Duration(c.span.End - c.span.Start)
-	expr, err := syntax.Parse(fmt.Sprintf("topk(%d, %s)", limit, counting(query, label, window)))
-	if err != nil {
-		return nil, err
+	top := &syntax.VectorAggregation{
+		Op:    syntax.OpTopK,
+		Param: new(float64(limit)),
+		Expr:  engine.CountLines(query, window, label),
 	}
-	// A window includes its end, but not its start.
-	value, err := c.evaluate(ctx, engine.MetricRequest{
-		Query:   engine.Query{Expr: expr, Start: c.span.End - 1, End: c.span.End - 1},
-		Instant: true,
-	})
+	value, err := c.evaluate(ctx, engine.InstantOver(top, c.span))
 	vector, _ := value.(engine.Vector)
 	counts := make([]valueCount, len(vector))
 	for i, series := range vector {

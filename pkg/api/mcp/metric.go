@@ -169,8 +169,7 @@ func (c *call) metricQuery(ctx context.Context, step time.Duration) (expr syntax
 	} else if label, err = c.serviceLabel(ctx); err != nil {
 		return nil, false, err
 	}
-	expr, err = syntax.Parse(counting(query, label, step))
-	return expr, true, err
+	return engine.CountLines(query, step, label), true, nil
 }
 
 // evaluationStep returns a divisor of the step at which the windows of a query leave out no line. If there is none, the

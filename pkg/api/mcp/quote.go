@@ -104,14 +104,6 @@ func printable(text string) string {
 
 var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,99}$`)
 
-// labelName returns a name as LogQL writes it.
-func labelName(name string) string {
-	if identifier.MatchString(name) {
-		return name
-	}
-	return strconv.Quote(name)
-}
-
 // word returns a name or a level, in quotes unless it is an identifier.
 func word(text string) string {
 	if identifier.MatchString(text) {

@@ -2,7 +2,6 @@ package sample
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -80,43 +79,21 @@ func (c Counts) Levels() (levels []string) {
 
 // Count returns the exact number of lines of each group.
 func (s *Source) Count(ctx context.Context, query *syntax.LogQuery, within model.Interval) (Counts, error) {
-	return s.sum(ctx, "count_over_time", serviceLabel+", "+levelLabel, query, within)
+	window := time.Duration(within.End - within.Start)
+	return s.sum(ctx, engine.CountLines(query, window, serviceLabel, levelLabel), within)
 }
 
-func (s *Source) sum(
-	ctx context.Context, function, by string, query *syntax.LogQuery, within model.Interval,
-) (Counts, error) {
+// sum evaluates a sum by groups, whose window is the time range.
+func (s *Source) sum(ctx context.Context, expr syntax.SampleExpr, within model.Interval) (Counts, error) {
 	sums := Counts{}
 	if within.End <= within.Start {
 		return sums, nil
 	}
 
-	lines := query.String()
-	if slices.ContainsFunc(query.Stages, mayFail) {
-		lines += " | drop __error__, __error_details__" // A log query returns such lines, but a metric query fails.
-	}
-	// The range of a metric query includes its end, but not its start. The offset reverses that.
-	text := fmt.Sprintf("sum by (%s) (%s(%s [%dns] offset 1ns))", by, function, lines, within.End-within.Start)
-	res, err := s.Query(ctx, engine.MetricRequest{
-		Query:   engine.Query{Text: text, Start: within.End, End: within.End},
-		Instant: true,
-	})
-
+	res, err := s.Query(ctx, engine.InstantOver(expr, within))
 	vector, _ := res.Value.(engine.Vector)
 	for _, one := range vector {
 		sums[Group{one.Labels.Get(serviceLabel), one.Labels.Get(levelLabel)}] += int64(one.Points[0].V)
 	}
 	return sums, err
-}
-
-// mayFail reports whether a stage may give a line the label __error__.
-func mayFail(stage syntax.Stage) bool {
-	switch stage := stage.(type) {
-	case *syntax.LineFilter, *syntax.Search:
-		return false
-	case *syntax.LabelFilterStage:
-		_, comparesText := stage.Filter.(*syntax.StringFilter)
-		return !comparesText
-	}
-	return true
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -143,7 +144,8 @@ func (p *Plan) measureRange(ctx context.Context, within model.Interval) (lines, 
 	}
 
 	// Skip indexes have the bytes of streams, but not those of levels.
-	bytes, err = p.source.sum(ctx, "bytes_over_time", serviceLabel, p.req.Query, within)
+	window := time.Duration(within.End - within.Start)
+	bytes, err = p.source.sum(ctx, engine.CountBytes(p.req.Query, window, serviceLabel), within)
 	return lines, bytes, err
 }
 
