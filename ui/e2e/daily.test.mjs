@@ -154,7 +154,7 @@ test('a number has its percentiles, and its chart any function', async () => {
   ]);
   await took.getByRole('button', { name: /^p95/ }).click();
   await page.getByRole('heading', { name: '95th percentile of took' }).waitFor();
-  await page.getByLabel('Split by').selectOption('zone');
+  await page.getByLabel('Group by').selectOption('zone');
   await page.getByRole('heading', { name: '95th percentile of took by zone' }).waitFor();
   await page.getByLabel('Function').selectOption('Maximum');
   const highest = groups(orders, ({ zone }) => zone).map(([, all]) => Math.max(...all.map(({ ms }) => ms / 1000)));

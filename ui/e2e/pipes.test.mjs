@@ -172,7 +172,7 @@ test('a percentile of a field and a split write a short search', async () => {
   await begin('service:proxy');
   await page.locator('.fh[title="duration"]').click();
   await page.getByRole('button', { name: /^p99/ }).click();
-  await choose('Split by', 'route');
+  await choose('Group by', 'route');
   await page.getByRole('heading', { name: 'p99(duration) by route' }).waitFor();
   assert.equal(typed(), 'service:proxy | stats p99(duration) by route');
   await page.locator('.values tr', { hasText: '/pay' }).getByRole('button', { name: 'Lines' }).click();

@@ -9,3 +9,6 @@ export const shown = (text: string) => text.replace(hidden, '');
 
 // escaped writes JSON so that these characters are in it and harm nobody who looks at the file.
 export const escaped = (value: unknown) => JSON.stringify(value).replace(hidden, (c) => '\\u' + c.charCodeAt(0).toString(16).padStart(4, '0'));
+
+// emptyGroup names the group of the lines that lack a field.
+export const emptyGroup = '(none)';

@@ -12,6 +12,9 @@ export function resolveRange(r: Range, now = Date.now()) {
   return { start: Math.floor(start), end: Math.floor(end) };
 }
 
+// untilNow ends the range of a chart at the present. In the future every count is zero, and every job looks silent.
+export const untilNow = ({ start, end }: { start: number; end: number }, now = Date.now()) => ({ start, end: start < now ? Math.min(end, now) : end });
+
 export const quick: [from: string, to: string, text: string][] = [
   ['now-5m', 'now', 'Last 5 minutes'], ['now-15m', 'now', 'Last 15 minutes'], ['now-1h', 'now', 'Last hour'], ['now-3h', 'now', 'Last 3 hours'],
   ['now-6h', 'now', 'Last 6 hours'], ['now-12h', 'now', 'Last 12 hours'], ['now-24h', 'now', 'Last 24 hours'], ['now/d', 'now/d', 'Today'],

@@ -7,6 +7,7 @@ import './queries.mjs';
 import './rangeops.mjs';
 import './functions.mjs';
 import './marks.mjs';
+import './trouble.mjs';
 import './rules.mjs';
 import './droprule.mjs';
 import './licences.mjs';

@@ -126,7 +126,7 @@ test('a number has its minimum, median and maximum, and its chart is split', asy
   await button(/^Minimum\s*20 ms/).waitFor();
   await inspect('incident-numbers');
   await button(/^Maximum\s*3 s/).click();
-  await page.getByLabel('Split by').selectOption('cloud_availability_zone');
+  await page.getByLabel('Group by').selectOption('cloud_availability_zone');
   await page.locator('.values tbody tr').nth(2).waitFor();
   assert.match(await page.locator('.values tbody tr').first().textContent(), /^eu-central-1c.*3 s/);
   await inspect('incident-split');

@@ -5,7 +5,7 @@ import { chartable, fieldsOf, chosen, isTable, loadChart } from '../search/pipes
 import { isPipe, levelsOf, logqlOf, searchOf, withLevels, withPipes, type Search } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { remember } from '../store';
-import { exactRange, niceStep, resolveRange } from '../time';
+import { exactRange, niceStep, resolveRange, untilNow } from '../time';
 import { understood } from '../when';
 import type { Visit } from '../visit';
 import type { Asked } from './asked';
@@ -53,7 +53,7 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
       if (known.counts.running) count(known, abort.signal);
       return () => abort.abort();
     }
-    const metric = isMetric(query), { start, end } = before ? before : metric ? resolveRange(range) : exactRange(range);
+    const metric = isMetric(query), { start, end } = before ? before : metric ? untilNow(resolveRange(range)) : exactRange(range);
     if (!(start < end)) { setError(`Invalid time range: ${range.from} to ${range.to}. ${understood}`); return; }
     const step = niceStep(Math.round(end - start), metric ? 240 : 120);
     const since = Date.now(), { signal } = abort;
@@ -118,7 +118,7 @@ async function loadPiped(search: Search, asked: Times & { direction: string }, t
 }
 
 async function loadColumn(search: Search, column: Figure, times: Times, tags: string, signal: AbortSignal) {
-  const start = Math.round(times.start), end = Math.round(times.end), step = niceStep(end - start, 240);
+  const start = Math.round(times.start), end = Math.round(untilNow(times).end), step = niceStep(end - start, 240);
   const [found, warnings] = await loadChart(search, column, times, signal, async (logql) => {
     const query = withWindow(logql, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
     return { asked: withWindow(logql, '$__step'), query, answer: await queryRange({ query, start, end, step: `${step / 1e3}` }, tags, signal) };

@@ -26,6 +26,7 @@ import { sum, totals } from './charts/bars';
 import { filtered, stage, type Acts } from './fields/choices';
 import { FaultNotice } from './fault';
 import { FieldList } from './fields/fieldlist';
+import { useFocusInResults } from './focus';
 import { Help } from './editor/openhelp';
 import { useKeys } from './keys';
 import { allServices, serviceLabelOf } from './lines/like';
@@ -62,6 +63,7 @@ export function Explore({ place }: { place: Place }) {
   const [beat, setBeat] = useState(0);
   const every = refreshSeconds(param('every')), rows = param('rows');
   const { shown, search: translated, bars, fault, setError, run: running, more } = useAnswer(asked, beat, place.visit, clicked);
+  useFocusInResults(shown);
   const live = useLive();
   // tailed is a search whose live tail starts when its translation has come.
   const [tailed, setTailed] = useState('');
@@ -202,7 +204,7 @@ export function Explore({ place }: { place: Place }) {
       <div class="body">
         {/* Fields are asked for when the lines are there, which are wanted first. */}
         {side && !metric && !trace && (shown || !tooLong) && (!shown && !fault && !blank ? <aside class="fields" aria-label="Fields"><Waiting rows={10} /></aside> : <FieldList query={shownQuery} start={now.start} end={now.end} tag={shown?.tag ?? `${range.from} ${range.to}`} lines={bars ? sum(totals(bars)) : 0} acts={acts} close={() => setSide(false)} />)}
-        <section class="results" aria-label="Results">
+        <section class="results" aria-label="Results" tabIndex={-1}>
           {live.state ? <Live live={live} {...view} /> : context ? <Context key={asked.at} context={around} origin={origin.current} list={{ ...view, query: shownQuery }} choose={(q) => to({ around: q }, true)} close={leaveContext} />
             : shown?.trace ? <TraceView ids={idsIn(shown.query, shown.trace)} entries={shown.answer.entries} cut={shown.left} current={open?.ts ?? asked.marked} show={view.show} back={leaveTrace} run={run} />
               : shown ? <Results latest={search} lastPipes={lastPipes.current} acts={acts} listed={setSorted} asked={asked} shown={shown} stale={stale} bars={bars} more={more} to={to} run={run} changed={changed} compared={compared} download={download} stats={() => { setOpen(null); setPanel('stats'); }} fields={() => setSide(true)} {...view} />

@@ -68,7 +68,9 @@ export function Results(props: Props) {
   // A duration may stand in a phrase, as PostgreSQL's does. Only lines show that, and the table of the same lines has none.
   const timed = useMemo(() => shown.answer.entries.some((e) => e.meta.meaning?.duration?.seconds !== undefined), [shown.tag]);
   const known = [...(search && catalogue.parts) || [], ...catalogue.fields], fields = search && timed && !known.some((f) => f.name === 'duration') ? [partOfRequest('duration'), ...known] : known;
-  const requests = useMemo(() => wholeRequests(shown, bars ? sum(totals(bars)) : Infinity), [shown, bars]);
+  const { entries } = shown.answer, { kept, adds, only } = legendOf(shown, hasServerErrors(bars)), all = bars ? totals(bars) : {};
+  const total = sum(Object.fromEntries(Object.entries(all).filter(([l]) => !kept || kept.includes(l as Level))));
+  const requests = useMemo(() => wholeRequests(shown, bars ? total : Infinity), [shown, bars]);
   const edited = props.latest?.pipes?.count ? props.latest : search;
   if (search) props.lastPipes[isTable(pipes) ? 'table' : 'lines'] = pipes?.text.slice(2) ?? '';
   const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: inAddress(start), to: inAddress(end) }, marked: '' }); };
@@ -78,8 +80,6 @@ export function Results(props: Props) {
     return shown.answer.series.length ? <Metric shown={shown} edited={edited} fields={fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes?.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query } : f))))} />
       : empty;
   }
-  const { entries } = shown.answer, { kept, adds, only } = legendOf(shown, hasServerErrors(bars)), all = bars ? totals(bars) : {};
-  const total = sum(Object.fromEntries(Object.entries(all).filter(([l]) => !kept || kept.includes(l as Level))));
   const pick = (level: Level, single: boolean) => {
     const there = levels.filter((l) => all[l] || kept?.includes(l));
     run(only(turned(kept, there, level, single)));

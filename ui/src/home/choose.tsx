@@ -3,27 +3,13 @@ import { Icon } from '../icons/icon';
 import { setSort, sortOf } from '../sort';
 import { amend, param } from '../url';
 import type { Service } from './services';
-
-export const errorsRose = ({ errors }: Service) => errors.sum >= 2 * errors.usual + 10;
-
-// errorShare is the share of errors among the lines. The addend keeps one error in two lines from counting as half.
-const errorShare = ({ errors, lines }: Service) => errors.sum / (lines.sum + 100);
-
-// isFailing tells whether a service has many errors, however long it has had them.
-export const isFailing = (service: Service) => errorShare(service) >= 0.05;
-
-// trouble puts the services whose errors clearly rose on top, then those with a mark, and the others by their share of
-// errors. The first go by the rise and not by the ratio: one error where there was none comes after a thousand where
-// there were ten.
-function trouble(service: Service): number {
-  if (errorsRose(service)) return 4 + service.errors.sum - service.errors.usual;
-  return (service.slow || service.silent ? 2 : 0) + errorShare(service);
-}
+import type { Steps } from './steps';
+import { trouble } from './trouble';
 
 const inSeconds: Record<string, number> = { s: 1, ms: 1e-3, us: 1e-6, ns: 1e-9 };
 
 // A service whose number is unknown has NaN, and comes last in both directions.
-const orders: Record<string, [text: string, key: (service: Service) => number | string]> = {
+const orders: Record<string, [text: string, key: (service: Service, steps: Steps) => number | string]> = {
   rise: ['Problems', trouble],
   service: ['Name', (s) => s.name],
   rate: ['Rate', (s) => s.lines.sum],
@@ -38,7 +24,7 @@ export const serviceSort = () => sortOf(Object.keys(orders), 'rise');
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
 // chosen filters and sorts the services. A name must contain each word of the filter, and no word behind a minus.
-export function chosen(services: Service[]): Service[] {
+export function chosen(services: Service[], steps: Steps): Service[] {
   const words = param('filter').toLowerCase().split(/\s+/);
   const matches = (name: string) =>
     words.every((word) => (word[0] === '-' ? word === '-' || !name.includes(word.slice(1)) : name.includes(word)));
@@ -48,7 +34,7 @@ export function chosen(services: Service[]): Service[] {
   return services
     .filter((service) => matches(service.name.toLowerCase()))
     .sort((a, b) => {
-      const [x, y] = [key(a), key(b)];
+      const [x, y] = [key(a, steps), key(b, steps)];
       const unknown = Number(Number.isNaN(x)) - Number(Number.isNaN(y));
       const order = typeof x === 'string' ? byName(x, y as string) : x - (y as number);
       return unknown || order * (down ? -1 : 1) || b.errors.sum - a.errors.sum || b.size - a.size;

@@ -10,12 +10,13 @@ import { clockText } from '../span';
 import { local, type Range } from '../time';
 import { bytes, count, short } from '../units';
 import { address } from '../url';
-import { Choose, chosen, errorsRose, isFailing, serviceSort } from './choose';
+import { Choose, chosen, serviceSort } from './choose';
 import { useDrag } from './drag';
 import type { Run } from './marks';
 import { useKeptFocus } from './refresh';
 import { inScope } from './scope';
 import { changeText, completeSteps, type Overview, p95Query, type Service, selectorFor } from './services';
+import { errorsRose, isFailing } from './trouble';
 
 // firstRows is how many services are listed until the user asks for all, so that the charts below stay in reach.
 const firstRows = 30;
@@ -39,7 +40,7 @@ export function Services({ seen, range, zoom }: Props) {
   const { start, end, services } = seen;
   const drag = useDrag(start, end, zoom);
   useKeptFocus();
-  const rows = chosen(services);
+  const rows = chosen(services, seen);
   const mostErrors = Math.max(0, ...rows.map((s) => Math.max(...s.errors.steps)));
   const head = (column: string, text: string, style: string, title?: string) => (
     <SortHead sort={serviceSort()} column={column} class={style} title={title}>
@@ -67,7 +68,7 @@ export function Services({ seen, range, zoom }: Props) {
               'rise',
               'Error change',
               'num change extra',
-              'Rising errors first, then slow and silent services, then by the share of errors',
+              'Ongoing problems first, then problems that have ended, then by the share of errors',
             )}
             {axis('extra')}
             {head('p95', 'Last p95', 'num', '95th percentile of the latency in the last step of the chart')}

@@ -16,12 +16,13 @@ interface Props {
 // Chips stands below the query bar while it holds a search. It has the terms, what the store assumed, and the LogQL.
 export function Chips({ search: { terms, notes, suggestions, logql }, columns, suggests, run }: Props) {
   const [open, setOpen] = useState(false);
+  const filters = [...new Set(terms)].filter((term) => !isPipe(term));
   const queries = columns.length ? columns : [{ name: '', logql }];
   return (
     <section class="chips" aria-label="Search filters">
       <ul>
-        {[...new Set(terms)].map((term) => (
-          <li key={term} class={/^(-|NOT )/.test(term) ? 'not' : isPipe(term) ? 'pipes' : ''}>
+        {filters.map((term) => (
+          <li key={term} class={/^(-|NOT )/.test(term) ? 'not' : ''}>
             <code class="cut" title={term}>
               {term}
             </code>
@@ -29,14 +30,13 @@ export function Chips({ search: { terms, notes, suggestions, logql }, columns, s
               type="button"
               class="b tiny quiet"
               aria-label={`Remove ${term}`}
-              title={isPipe(term) ? 'Remove pipes' : 'Remove filter'}
+              title="Remove filter"
               onClick={() => run(withoutTerm(terms, term))}
             >
               <Icon name="x" />
             </button>
           </li>
         ))}
-        {!terms.length && <li class="all">All lines</li>}
       </ul>
       <button type="button" class="b quiet" aria-expanded={open} onClick={() => setOpen(!open)}>
         {open ? 'Hide' : 'Show'} LogQL

@@ -3,21 +3,22 @@ import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import type { Labels, Series } from '../../api';
 import { levelOfLabels } from '../../level';
-import { local } from '../../time';
+import { emptyGroup } from '../../text';
+import { local, untilNow } from '../../time';
 import { useZone } from '../../zone';
 import { axes, css, dateIn } from './axes';
 import { written, type Unit } from './measure';
 import './chart.css';
 
 // namesOf lists the labels in which series differ; all of them if there is one series.
-export function labelsOf(series: Series[]): string[] {
-  const all = [...new Set(series.flatMap((s) => Object.keys(s.metric)))].sort();
+export function labelsOf(series: Series[], groups: string[] = []): string[] {
+  const all = [...new Set(series.flatMap((s) => Object.keys(s.metric)).concat(groups))].sort();
   const apart = all.filter((n) => new Set(series.map((s) => s.metric[n] ?? '')).size > 1);
   return apart.length ? apart : all;
 }
 
 // seriesName has the values in which a series differs from the others.
-export const seriesName = (m: Labels, names: string[]) => names.map((n) => m[n] || '–').join(', ') || 'all';
+export const seriesName = (m: Labels, names: string[]) => names.map((n) => m[n] || emptyGroup).join(', ') || 'all';
 
 const colors = 8; // of series in the style sheet
 
@@ -47,7 +48,7 @@ interface Props {
   series: Series[]; was: Series[] | null; only: Set<number> | null; unit: Unit; start: number; end: number; onZoom: (start: number, end: number) => void;
 }
 
-// start and end, in milliseconds, are what was asked for: the axis shows all of it, also where there is nothing.
+// start and end, in milliseconds, are what was asked for: the axis shows all of it up to the present, also where there is nothing.
 export function Chart({ series, was, only, unit, start, end, onZoom }: Props) {
   const host = useRef<HTMLDivElement>(null), zoom = useRef(onZoom);
   zoom.current = onZoom;
@@ -69,7 +70,7 @@ export function Chart({ series, was, only, unit, start, end, onZoom }: Props) {
       width: host.current!.clientWidth, height, padding: [8, 28, 0, 0], legend: { show: false },
       cursor: { drag: { x: true, y: false, setScale: false }, y: false, points: { size: 6 } },
       axes: axes(unit), tzDate: dateIn(zone),
-      scales: { x: { range: [start / 1e3, end / 1e3] }, y: { range: (_u, min, max) => uPlot.rangeNum(Math.min(0, min ?? 0), max || 1, { min: { pad: 0, soft: 0, mode: 2 }, max: { pad: 0.1 } }) as [number, number] } },
+      scales: { x: { range: [start / 1e3, untilNow({ start, end }).end / 1e3] }, y: { range: (_u, min, max) => uPlot.rangeNum(Math.min(0, min ?? 0), max || 1, { min: { pad: 0, soft: 0, mode: 2 }, max: { pad: 0.1 } }) as [number, number] } },
       series: [{}, ...shown.map((_s, i) => ({ stroke: css(color(i)), width: 1.75, show: visible(i), points: { show: single }, spanGaps: false })),
         ...before.map(([, i]) => ({ stroke: css(color(i)), width: 1.25, dash: [3, 3], show: visible(i), points: { show: false } }))],
       hooks: {

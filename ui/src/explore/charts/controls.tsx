@@ -68,9 +68,9 @@ export function Controls({ asked, search, fields, run }: Props) {
       )}
       <FieldPick
         icon="layers"
-        label="Split by"
+        label="Group by"
         fields={fields.filter((field) => isGroup(field) && (search || field.values <= mostValues))}
-        none="(none)"
+        none="No grouping"
         pick={split}
       />
     </>

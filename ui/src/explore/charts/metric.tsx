@@ -30,8 +30,8 @@ const heads: [By, string][] = [['min', 'Min'], ['mean', 'Average'], ['max', 'Max
 const meanOf = (s: Series) => { const all = s.values.map(([, v]) => Number(v)).filter(Number.isFinite); return all.reduce((a, b) => a + b, 0) / (all.length || 1); };
 const keyOf = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
 
-function rowsOf(series: Series[], was: Series[] | null): Row[] {
-  const names = labelsOf(series), before = new Map((was ?? []).map((s) => [keyOf(s), meanOf(s)]));
+function rowsOf(series: Series[], was: Series[] | null, names: string[]): Row[] {
+  const before = new Map((was ?? []).map((s) => [keyOf(s), meanOf(s)]));
   return series.map((s, i) => {
     const all = s.values.map(([, v]) => Number(v)), finite = all.filter(Number.isFinite), mean = meanOf(s), old = was ? before.get(keyOf(s)) ?? 0 : null;
     return { i, name: seriesName(s.metric, names), min: finite.reduce((a, b) => Math.min(a, b), Infinity), mean, max: finite.reduce((a, b) => Math.max(a, b), -Infinity), last: all.at(-1) ?? NaN, at: s.values.at(-1)?.[0] ?? 0, before: old, change: old === null ? 0 : old > 0 ? mean / old : Infinity };
@@ -66,10 +66,10 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
   const [copied, setCopied] = useState('');
   const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
   const sort = sortOf<By>(['name', ...heads.map(([by]) => by)], 'max'), picked = param('series');
-  const unit = useMemo(() => unitOf(query), [query]), names = useMemo(() => labelsOf(series), [series]), color = useMemo(() => colorOf(series), [series]);
+  const unit = useMemo(() => unitOf(query), [query]), names = useMemo(() => labelsOf(series, groups.map((g) => g.label!)), [series]), color = useMemo(() => colorOf(series), [series]);
   const rows = useMemo(() => {
     const way = sort.down ? -1 : 1, by = sort.by;
-    return rowsOf(series, was).sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
+    return rowsOf(series, was, names).sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
   }, [series, was, sort.by, sort.down]);
   // The address names the series, since another time range has them at other positions.
   const only = useMemo(() => {

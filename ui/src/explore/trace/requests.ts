@@ -23,9 +23,9 @@ export function wholeRequests({ typed, asked, search, left, answer: { entries } 
       if (!fields.has(field) && valueIn(entry, field).includes(id)) fields.add(field);
     }
   }
-  // A sorted list, and one with too many IDs, ends where the page has cut it.
+  // A sorted list ends where the page has cut it. Any other gets the whole limit, as its total may be unknown or too high.
   const isCut = search?.pipes ? !search.pipes.limit : left && total > mostLines;
-  const lines = isCut ? `${inner} | limit ${Math.min(entries.length, mostLines)}` : inner;
+  const lines = isCut ? `${inner} | limit ${search?.pipes ? entries.length : mostLines}` : inner;
   const term = (name: string, from: string[]) => `${name}:in(${lines} | fields ${from.map(nameText).join(', ')})`;
   // The star looks at lines and attributes, but not at labels.
   return fields.size ? [term('*', [...fields]), ...[...labels].map((name) => term(name, [name]))].join(' OR ') : '';
