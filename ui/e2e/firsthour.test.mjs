@@ -124,7 +124,7 @@ test('an alert that ended while Alertmanager was down stays visible', async () =
   await until((group) => !group.undelivered);
 
   await open(page, '');
-  await click(page.getByRole('link', { name: 'An alert ended, not delivered' }));
+  await click(page.getByRole('link', { name: 'An alert ended and was not delivered' }));
   await page.getByText(/^Nobody was notified\. .* last was Crashes at/).waitFor();
   await page
     .locator('#rules')

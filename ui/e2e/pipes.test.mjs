@@ -224,7 +224,7 @@ test('more groups than a query returns are ranked, drawn and downloaded', async 
   await page.locator('.groups th[aria-sort=ascending] button').click();
   await becomes(async () => (await rows())[0], 'u99 4');
   await button('Chart').click();
-  await page.getByText('The chart has only the 50 first groups.').waitFor();
+  await page.getByText('The chart shows only the first 50 groups.').waitFor();
   await begin('{service_name="api"} | top 1 customer', { tab: 'chart' });
   assert.deepEqual(await page.locator('.values .series').allTextContents(), ['acme']);
 });

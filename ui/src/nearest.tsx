@@ -52,7 +52,7 @@ export function Nearest({ query, start, end, unsure, show }: Props) {
     const word = earlier ? 'earlier' : 'later';
     if (searched) {
       const until = local(nsToMs(searched));
-      return note(`No ${word} ${noun} ${earlier ? 'back' : 'up'} to ${until}. The store looked no further: ${stopped}`);
+      return note(`No ${word} ${noun} ${earlier ? 'back' : 'up'} to ${until}. The search stopped there: ${stopped}`);
     }
     if (!line) return null;
 
@@ -70,13 +70,17 @@ export function Nearest({ query, start, end, unsure, show }: Props) {
     );
   };
   const found = ({ before, after, warnings = [] }: Answer) => {
-    if (before.line && nsToMs(before.line) >= start) return note(`This time range has ${noun}s.`);
+    if (before.line && nsToMs(before.line) >= start) return note(`This time range contains ${noun}s.`);
     const items = [side(before, true), side(after, false), ...warnings.map(note)];
     return items.some(Boolean) ? items : note('Nothing was found at any other time either.');
   };
   return (
     <ul class="choices nearest" aria-label="Other times" aria-live="polite">
-      {loading ? note('Looking at other times…') : data ? found(data) : note(`Failed to look at other times: ${error}`)}
+      {loading
+        ? note('Searching other time ranges…')
+        : data
+          ? found(data)
+          : note(`Failed to search other time ranges: ${error}`)}
     </ul>
   );
 }

@@ -59,7 +59,7 @@ export function TenantForm({ close }: { close: () => void }) {
       <h1>Select a tenant</h1>
       {user}
       <p>Each tenant, such as a team or a customer, has its own logs. Clients name the tenant in the <code>X-Scope-OrgID</code> header.</p>
-      {!features && !tenant.get() && <p>The store asks for a tenant because <code>auth_enabled</code> is true, which is the default with a configuration file. If you need no tenants, set <code>auth_enabled: false</code> there. Logs that were stored without a tenant are in the tenant <code>fake</code>.</p>}
+      {!features && !tenant.get() && <p>The store asks for a tenant because <code>auth_enabled</code> is true, which is the default with a configuration file. If you do not need tenants, set <code>auth_enabled: false</code> there. Logs that were stored without a tenant are in the tenant <code>fake</code>.</p>}
       <p>
         <label for="tenant">Tenant</label>{' '}
         <input id="tenant" ref={(el) => { if (el && !el.dataset.seen) { el.dataset.seen = '1'; el.focus(); } }} value={ids} autocomplete="off" spellcheck={false} aria-describedby="several" onInput={(e) => setIds(e.currentTarget.value)} />{' '}

@@ -2,6 +2,8 @@
 
 export const count = (n: number) => n.toLocaleString('en');
 
+export const plural = (n: number, noun: string) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
+
 // digits writes a number with so many digits that matter; whole ones stay whole.
 const digits = (n: number, most: number) => n.toLocaleString('en', { maximumFractionDigits: Math.max(0, most - 1 - Math.floor(Math.log10(Math.abs(n) || 1))) });
 

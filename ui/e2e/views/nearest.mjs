@@ -42,7 +42,7 @@ test('an empty range leads to later lines, and to those of 1972', async () => {
 
 test('the note claims no more than the store knows', async () => {
   await go(page, find(`${count} > 100`, hour));
-  await page.getByText('This time range has matching lines.').waitFor();
+  await page.getByText('This time range contains matching lines.').waitFor();
   await go(page, find('{service_name="absent"}'));
   await page.getByText('Nothing was found at any other time either.').waitFor();
 

@@ -6,7 +6,7 @@ import { Loading, Notice } from '../parts';
 import { beforeText, clockText } from '../span';
 import { inAddress, snapped } from '../instants';
 import { between, local, resolveRange, type Range } from '../time';
-import { count } from '../units';
+import { count, plural } from '../units';
 import { amend, go } from '../url';
 import './changed.css';
 import './times.css';
@@ -56,7 +56,7 @@ export function ChangedTab({ asked, start, typed }: { asked: Compared; start: nu
       {earlier && <Notice kind="odd">The change began before this time range, so it is compared with an earlier one: {between(earlier.otherFrom, earlier.otherTo)}.</Notice>}
       {stopped && <Notice kind="odd" act={() => setTurn(turn + 1)}>The comparison was stopped.</Notice>}
       {error && (error instanceof LokiError && error.status === 404 ? (
-        <div class="empty"><h2>This store cannot compare time ranges</h2><p>Its version lacks this feature. <a class="link" href={`#/explore?${new URLSearchParams({ q: asked.query, from: String(asked.from), to: String(asked.to) })}`}>Show the lines</a> instead.</p></div>
+        <div class="empty"><h2>This store cannot compare time ranges</h2><p>Its version does not support this. <a class="link" href={`#/explore?${new URLSearchParams({ q: asked.query, from: String(asked.from), to: String(asked.to) })}`}>Show the lines</a> instead.</p></div>
       ) : <Notice kind="bad" act={() => setTurn(turn + 1)}><strong>The comparison failed.</strong> {error.message}</Notice>)}
       {!!answer?.rows.length && nearest}
       {answer && (answer.rows.length > 0 || !answer.done) && <Table asked={compared} answer={answer} find={find} again={(query) => openChanged({ ...asked, query })} />}
@@ -69,7 +69,7 @@ export function ChangedTab({ asked, start, typed }: { asked: Compared; start: nu
 function Between({ asked, answer, start }: { asked: Compared; answer: Answer | null; start: number }) {
   const { from, to, otherFrom, otherTo } = asked, length = to - from, day = 86400e3;
   const choices: [string, number, number][] = [[beforeText(length), from - length, from], ['the same time yesterday', from - day, to - day], ['the same time a week ago', from - 7 * day, to - 7 * day]];
-  if (start < from - 60e3) choices.push([`all since ${clockText(start)}`, start, from]);
+  if (start < from - 60e3) choices.push([`everything since ${clockText(start)}`, start, from]);
   const at = choices.findIndex(([, a, b]) => Math.abs(a - otherFrom) < 1e3 && Math.abs(b - otherTo) < 1e3);
   if (at < 0) choices.push([between(otherFrom, otherTo), otherFrom, otherTo]);
   const when = (t: number) => (length >= day / 2 ? local(t).slice(5, 16) : clockText(t, length < 600e3));
@@ -90,7 +90,7 @@ function Nothing({ asked, read, children }: { asked: Compared; read: number; chi
   return (
     <div class="empty">
       <h2>{few ? 'Too few lines to compare' : 'No changes found'}</h2>
-      <p>{few ? `Both time ranges together have ${count(read)} ${read === 1 ? 'line' : 'lines'}. A comparison needs about ${fewest} in each.` : 'No field, pattern or number changed more than it varies within the baseline.'}</p>
+      <p>{few ? `Both time ranges together have ${plural(read, 'line')}. A comparison needs about ${fewest} in each.` : 'No field, pattern or number changed more than it varies within the baseline.'}</p>
       {children || <ul class="choices">
         {few && <li><span>Use a time range four times as long</span><button type="button" class="b" onClick={() => openChanged({ query: asked.query, from: from - 3 * (to - from), to })}>Compare</button></li>}
         <li><span>Compare with the same time yesterday</span><button type="button" class="b" onClick={against(from - day, to - day)}>Compare</button></li>

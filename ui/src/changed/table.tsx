@@ -5,7 +5,7 @@ import { isMetric, logPart } from '../logql';
 import { Axis, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
 import { clockText } from '../span';
-import { bytes, count, number, seconds } from '../units';
+import { bytes, count, number, plural, seconds } from '../units';
 import type { Compared } from './open';
 import { PatternText } from './pattern';
 import { instant, keyOf, mostRows, nowFrom, type Answer, type Row } from './read';
@@ -18,7 +18,7 @@ const hasStopped = (r: Row) => r.change === 'gone' || r.change === 'silent';
 
 const inSeconds: Record<string, number> = { s: 1, ms: 1e-3, us: 1e-6, ns: 1e-9 };
 
-const linesText = (n: number) => `${count(n)} ${n === 1 ? 'line' : 'lines'}`;
+const linesText = (n: number) => plural(n, 'line');
 
 // figure writes one side of a row: a number in its unit, which the store, the query or the name tells.
 function figure(r: Row, n: number): string {
@@ -55,7 +55,7 @@ function Details({ row: { service, events, also = [], also_count: all = also.len
       {all > 0 && (
         <details><summary class="small quiet">{count(all)} more</summary>
           {also.map((a) => <button type="button" class="kind" key={a.logql} onClick={() => find(a.logql)}>{a.service && a.service !== service && `${a.service} `}{a.change === 'silent' ? 'stopped logging' : <code>{a.name && <var>{a.name} </var>}<PatternText text={a.title ?? a.value} /></code>}</button>)}
-          {all > also.length && <span class="with">{count(all - also.length)} are not listed.</span>}
+          {all > also.length && <span class="with">{count(all - also.length)} more not listed.</span>}
         </details>
       )}
     </>
@@ -81,7 +81,7 @@ function Spreads({ row: { spread, otherSpread } }: { row: Row }) {
   const most = Math.max(...spread, ...otherSpread, 1e-9), y = (v: number) => (18 - (17 * v) / most).toFixed(1);
   const path = (all: number[]) => all.map((v, i) => `H${i}V${y(v)}`).join('') + `H${all.length}V18`;
   return spread.length > 0 && (
-    <svg class="spreads" viewBox={`0 0 ${spread.length} 18`} preserveAspectRatio="none" role="img" aria-label="Distribution of the numbers, now filled, before as a line">
+    <svg class="spreads" viewBox={`0 0 ${spread.length} 18`} preserveAspectRatio="none" role="img" aria-label="Distribution of the values: filled for this range, outlined for the baseline">
       <path class="now" d={`M0 18${path(spread)}z`} /><path class="then" d={`M0 18${path(otherSpread)}`} />
     </svg>
   );
@@ -146,7 +146,7 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
         {Math.abs(scale - 1) >= 0.01 && ' Baseline counts are scaled to the length of this range.'}
         {rows.length >= mostRows && ` These are the first ${mostRows} differences: narrow the query to see others.`}
         {progress.leftOut.length > 0 && <> {progress.leftOut.map((f, i) => <>{i > 0 && ', '}<code key={f}>{f}</code></>)} {progress.leftOut.length === 1 ? 'has' : 'have'} too many values to compare.</>}
-        {progress.of > progress.read && done && ` The sample has ${count(progress.read)} of the ${count(progress.of)} lines in both ranges.`}
+        {progress.of > progress.read && done && ` The sample contains ${count(progress.read)} of the ${count(progress.of)} lines in both ranges.`}
       </p>
     </div>
   );

@@ -65,8 +65,8 @@ export function DropDialog({ query, row, rows, sampled, start, end, show, close 
       <>
         In this time range of {spanText(end - start)}, the rule would have saved <strong>{bytes(saving.bytes)}</strong>{' '}
         in {linesText(saving.lines)}, before compression.
-        {more && ` The pattern has only ${linesText(row.lines)}, so check the matching lines.`}
-        {features?.restricted && ' The rule also drops lines of streams that you may not read.'}
+        {more && ` The pattern itself matches only ${linesText(row.lines)}, so check what else the rule would drop.`}
+        {features?.restricted && ' The rule also drops lines of streams that you cannot access.'}
       </>
     );
   };
@@ -83,8 +83,8 @@ export function DropDialog({ query, row, rows, sampled, start, end, show, close 
           <p role="status">{effect()}</p>
           <pre>{rule}</pre>
           <p class="quiet">
-            Add the rule to the file that <code>logstore.ingest_rules.file</code> names. Stored lines stay. To try the
-            rule first, add <code>dry_run: true</code>.
+            Add the rule to the file that <code>logstore.ingest_rules.file</code> names. Lines that are already stored
+            are kept. To try the rule first, add <code>dry_run: true</code>.
           </p>
           <footer>
             <button type="button" class="b primary" onClick={give}>
@@ -101,8 +101,8 @@ export function DropDialog({ query, row, rows, sampled, start, end, show, close 
         </>
       ) : (
         <p>
-          An ingest rule can have a selector, line filters and filters on metadata. Remove the other filters and formats
-          from the query, and choose the pattern again.
+          An ingest rule supports only a selector, line filters and filters on metadata. Remove the other filters and
+          formats from the query, and choose the pattern again.
         </p>
       )}
     </dialog>

@@ -7,7 +7,7 @@ import { Restricted } from '../parts';
 import { hasSubsearch, logqlOf, withoutTerm, withPipes } from '../search/refine';
 import { spanText } from '../span';
 import type { Range } from '../time';
-import { count } from '../units';
+import { plural } from '../units';
 import type { Shown } from './shown';
 import { useLoad } from './load';
 import { whole } from './table/groups';
@@ -42,7 +42,7 @@ function Way({ query, start, end, label, primary, act, children }: WayProps) {
   const { data: n, loading } = useLoad((s) => counted(query, start, end, s), [query, start, end]);
   return (
     <li>
-      <span>{children}</span><span class="quiet num">{n === undefined ? loading && '…' : `${count(n)} ${n === 1 ? 'line' : 'lines'}`}</span>
+      <span>{children}</span><span class="quiet num">{n === undefined ? loading && '…' : plural(n, 'line')}</span>
       {(n !== 0 || primary) && <button class={primary ? 'b primary' : 'b'} onClick={act}>{label}</button>}
     </li>
   );

@@ -12,7 +12,7 @@ import { grafanaPanel } from '../saved/export';
 import { isTable } from '../search/pipes';
 import { type Search, withPipes } from '../search/refine';
 import type { Settings } from '../store';
-import { count, seconds } from '../units';
+import { count, plural, seconds } from '../units';
 import type { Shown } from './shown';
 import type { Asked } from './asked';
 import { hasServerErrors, sum, totals, type Bar } from './charts/bars';
@@ -53,7 +53,7 @@ const ChangedTab = later(() => import('../changed/changed').then((m) => m.Change
 // summary says how much was found, and of how much.
 function summary({ answer, left, skipped, took }: Shown, total: number) {
   const n = answer.entries.length, cut = left || skipped;
-  const found = `${count(n)} ${cut && total > n ? `of ${count(total)} ` : cut && !total ? 'or more ' : ''}${n === 1 ? 'line' : 'lines'}`;
+  const found = `${count(n)} ${cut && total > n ? `of ${count(total)} ` : cut && !total ? 'or more ' : ''}${n === 1 && !cut ? 'line' : 'lines'}`;
   return <>{found}<span class="spare"> in {seconds(took / 1e3)}</span></>;
 }
 
@@ -103,14 +103,14 @@ export function Results(props: Props) {
         <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => choose(t)}>{text}</button>)}</div>
         <button class="b quiet narrow" onClick={props.fields}><Icon name="list-filter" />Fields</button>
         <span class="grow" />
-        {stale ? <span class="quiet summary">Results of the previous query</span> : current === 'changed' || current === 'table' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : top || pipes ? <span class="quiet summary">{bars && `${top ? '' : `${count(entries.length)} of `}${count(total)} ${total === 1 ? 'line' : 'lines'}`}</span> : <button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{summary(shown, total)}</button>}
+        {stale ? <span class="quiet summary">Results of the previous query</span> : current === 'changed' || current === 'table' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : top || pipes ? <span class="quiet summary">{bars && `${top ? '' : `${count(entries.length)} of `}${plural(total, 'line')}`}</span> : <button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{summary(shown, total)}</button>}
         {current === 'lines' && (
           <span class="opts">
             {requests && <button class="b quiet" aria-label="Whole requests" title="Show the lines of all services that have a request ID or trace ID of these lines" data-adds={`→ ${requests}`} onClick={() => run(requests)}><Icon name="waypoints" /><span class="spare">Whole requests</span></button>}
             {!top && <button class="b quiet" title="Reverse the order" onClick={() => to({ direction: direction === 'backward' ? 'forward' : 'backward' })}>{direction === 'backward' ? 'Newest first' : 'Oldest first'}</button>}
             {(top || numbers.length > 0) && <FieldPick icon="arrow-down-wide-narrow" label="Sort by" text={top && `${lowest ? 'Lowest' : 'Highest'} ${sorted?.title ?? top} first`} fields={numbers} none="Time" pick={(f) => (f ? acts.sortBy(f.id, pipeName(f)) : byTime())} />}
             <button class="b quiet" title="Wrap long lines" aria-pressed={settings.wrap} onClick={() => change({ wrap: !settings.wrap })}><Icon name="text-wrap" /><span class="spare">Wrap</span></button>
-            {pipes?.limit ? <Save what="these lines" save={(form) => download(form, entries, settings.columns)} /> : <Save what={`all ${total ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />}
+            {pipes?.limit ? <Save what="these lines" save={(form) => download(form, entries, settings.columns)} /> : <Save what={`all ${total > 1 ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />}
           </span>
         )}
       </div>

@@ -1,6 +1,6 @@
 import { json, ns, type Explain } from '../api';
 import { selectorOf } from '../logql';
-import { bytes, count, seconds } from '../units';
+import { bytes, count, plural, seconds } from '../units';
 import type { Shown } from './shown';
 import { Panel } from './lines/linepanel';
 import { useLoad } from './load';
@@ -28,7 +28,7 @@ function Part({ part }: { part: Explain['parts'][0] }) {
           ))}</tbody>
         </table>
       ) : <p class="quiet">No data had to be read.</p>}
-      <p>{part.bytes_read > 0 ? <>Read: <b>{bytes(part.bytes_read)}</b>, {count(part.lines_read)} lines</> : all > 0 && 'No lines read'}{part.streams > 0 && ` from ${count(part.streams)} ${part.streams === 1 ? 'stream' : 'streams'}`}.</p>
+      <p>{part.bytes_read > 0 ? <>Read: <b>{bytes(part.bytes_read)}</b>, {plural(part.lines_read, 'line')}</> : all > 0 && 'No lines read'}{part.streams > 0 && ` from ${plural(part.streams, 'stream')}`}.</p>
       {part.advice?.map((a) => <p class="advice" key={a}>{a}</p>)}
     </section>
   );
@@ -48,7 +48,7 @@ export function StatsPanel({ shown: { query, start, end, took, answer: { stats, 
     if (asked > 0) rows.push(['Results cache hits', `${count(found)} of ${count(asked)}`]);
     if (fetched + kept > 0) rows.push(['Compressed chunks', `${bytes(fetched)} from the bucket, ${bytes(kept)} from the cache`]);
   }
-  if (size.data) rows.push(['Selected by the index', `${count(size.data.streams)} ${size.data.streams === 1 ? 'stream' : 'streams'}, ${count(size.data.chunks)} ${size.data.chunks === 1 ? 'chunk' : 'chunks'}, ${bytes(size.data.bytes)}`]);
+  if (size.data) rows.push(['Selected by the index', `${plural(size.data.streams, 'stream')}, ${plural(size.data.chunks, 'chunk')}, ${bytes(size.data.bytes)}`]);
   if (s.splits > 1 || s.shards > 1) rows.push(['Subqueries', `${count(s.splits ?? 1)} by time, ${count(s.shards ?? 1)} by stream`]);
   return (
     <Panel label="Statistics" title={<h2>Query statistics</h2>} close={close}>

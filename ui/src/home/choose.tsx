@@ -13,7 +13,7 @@ const orders: Record<string, [text: string, key: (service: Service, steps: Steps
   rise: ['Problems', trouble],
   service: ['Name', (s) => s.name],
   rate: ['Rate', (s) => s.lines.sum],
-  growth: ['Change of rate', (s) => s.lines.sum - s.lines.usual],
+  growth: ['Rate change', (s) => s.lines.sum - s.lines.usual],
   errors: ['Errors', (s) => (s.errorsUnknown ? Number.NaN : s.errors.sum)],
   p95: ['Last p95', ({ latency: l }) => (l ? l.steps[l.last] * (inSeconds[l.unit] ?? Number.NaN) : Number.NaN)],
   volume: ['Volume', (s) => s.size],
@@ -45,7 +45,7 @@ export function chosen(services: Service[], steps: Steps): Service[] {
 export function Choose({ matching, all }: { matching: number; all: number }) {
   return (
     <div class="choose">
-      <label class="find" title="Parts of a name. A minus before a word excludes it">
+      <label class="find" title="Type part of a name. Use -word to exclude names">
         <Icon name="list-filter" />
         <input
           type="search"

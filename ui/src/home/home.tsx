@@ -163,8 +163,8 @@ export function HomePage({ place }: { place: Place }) {
             <Services seen={seen} range={range} zoom={zoom} />
             {seen.services.length >= mostServices && (
               <p class="none quiet">
-                The list has the top {mostServices} services by volume. Find others with <code>service:</code> in the
-                query bar.
+                Showing the top {mostServices} services by volume. Find others with <code>service:</code> in the query
+                bar.
               </p>
             )}
           </section>

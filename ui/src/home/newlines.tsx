@@ -9,7 +9,7 @@ import { type Level, toLevel } from '../level';
 import { Spark } from '../parts';
 import { clockText, spanText } from '../span';
 import { local, type Range } from '../time';
-import { count } from '../units';
+import { count, plural } from '../units';
 import { address } from '../url';
 import { useKeptFocus } from './refresh';
 import { inScope } from './scope';
@@ -144,7 +144,7 @@ export function NewLines({ found, seen, range, other }: Props) {
         <span class="trend">
           {l.course.length > 0 && <Spark values={l.course} kind={sparkKinds[l.level] ?? 'i'} label="over time" />}
         </span>
-        <span class="num">{l.lines > 0 && `${count(l.lines)} ${l.lines === 1 ? 'line' : 'lines'}`}</span>
+        <span class="num">{l.lines > 0 && plural(l.lines, 'line')}</span>
       </a>
     </li>
   );
@@ -170,7 +170,7 @@ export function NewLines({ found, seen, range, other }: Props) {
           </li>
         )}
         {unfolded && more.map(row)}
-        {unfolded && unlisted > 0 && <li class="none quiet">{count(unlisted)} similar patterns are not listed.</li>}
+        {unfolded && unlisted > 0 && <li class="none quiet">{plural(unlisted, 'similar pattern')} not listed.</li>}
         <li key="compare">
           <button type="button" class="else" onClick={compare}>
             <Icon name="git-compare-arrows" />

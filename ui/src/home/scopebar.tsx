@@ -57,7 +57,7 @@ function Firing({ scope }: { scope: string[] }) {
   if (!alerts.length) {
     return missed ? (
       <a class="state odd" href="#/alerts">
-        An alert ended, not delivered
+        An alert ended and was not delivered
       </a>
     ) : null;
   }

@@ -8,7 +8,7 @@ import { labelTerm } from '../search/write';
 import { SortHead } from '../sort';
 import { clockText } from '../span';
 import { local, type Range } from '../time';
-import { bytes, count, short } from '../units';
+import { bytes, count, plural, short } from '../units';
 import { address } from '../url';
 import { Choose, chosen, serviceSort } from './choose';
 import { useDrag } from './drag';
@@ -61,7 +61,12 @@ export function Services({ seen, range, zoom }: Props) {
             {head('service', 'Service', '')}
             {axis('extra')}
             {head('rate', 'Rate', 'num', 'Average rate of lines')}
-            {head('growth', 'Rate change', 'num change extra', 'Change of the rate')}
+            {head(
+              'growth',
+              'Rate change',
+              'num change extra',
+              'Change in the rate of lines since the comparison range',
+            )}
             {axis('')}
             {head('errors', 'Errors', 'num')}
             {head(
@@ -167,8 +172,8 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
           </a>
         )}
       </td>
-      {trend('extra', <Spark values={lines.steps} kind="i" label={`${count(lines.sum)} lines`} />, silent)}
-      <td class="num" title={`${count(lines.sum)} lines`}>
+      {trend('extra', <Spark values={lines.steps} kind="i" label={plural(lines.sum, 'line')} />, silent)}
+      <td class="num" title={plural(lines.sum, 'line')}>
         {rateText(rate)}
       </td>
       <td
@@ -183,7 +188,7 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
           values={errors.steps}
           kind={troubled ? 'e' : 'r'}
           most={mostErrors}
-          label={`${count(errors.sum)} errors`}
+          label={plural(errors.sum, 'error')}
         />,
       )}
       <td class="num">
@@ -196,7 +201,7 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
             {count(errors.sum)}
           </a>
         ) : service.errorsUnknown ? (
-          <span class="quiet" title="No line has a level, and no request is recognised">
+          <span class="quiet" title="Errors cannot be counted: the lines contain neither log levels nor HTTP requests">
             unknown
           </span>
         ) : (

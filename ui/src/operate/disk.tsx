@@ -78,7 +78,7 @@ function VolumeUsers({ volume }: { volume: Volume }) {
       {volume.users.some((user) => user.cache) && (
         <p class="quiet">
           {volume.cache_allowance > 0
-            ? `Caches can use up to ${bytes(volume.cache_allowance)}, and release it before a push is rejected.`
+            ? `Caches can use up to ${bytes(volume.cache_allowance)}. They shrink when incoming logs need the space.`
             : 'No space for disk caches. Queries are cached in memory.'}
         </p>
       )}

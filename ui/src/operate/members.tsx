@@ -42,7 +42,7 @@ export function MembersPart({ poll, compacts }: { poll: Poll<Ring>; compacts: bo
   const versions = new Set(members.map((m) => m.version ?? ''));
   return (
     <Section id="members" title="Members" poll={poll}>
-      {members.length === 0 ? <p class="none">This process has no ring.</p> : (
+      {members.length === 0 ? <p class="none">This process is not part of a ring.</p> : (
         <table class="members"><thead><tr><th>Member</th><th>State</th><th>Zone</th><th>Ownership</th><th>Address</th>{versions.size > 1 && <th>Version</th>}<th class="num">Heartbeat</th><th class="num">Joined</th><th><span class="unseen">Actions</span></th></tr></thead><tbody>
           {members.map((m) => {
             const [text, look] = stateOf(m, now);
@@ -51,7 +51,7 @@ export function MembersPart({ poll, compacts }: { poll: Poll<Ring>; compacts: bo
                 <td><b>{m.id}</b></td><td><span class={`state ${look}`}>{text}</span>{compacts && members.length === 1 && <span class="quiet"> · compactor</span>}</td><td>{m.zone || <span class="quiet">–</span>}</td>
                 <td><Use part={part.get(m.id) ?? 0} plain />{((part.get(m.id) ?? 0) * 100).toFixed(1)}%</td><td>{m.address}</td>{versions.size > 1 && <td>{m.version}</td>}
                 <td class={`num ${look === 'bad' ? 'up' : ''}`}>{ago(m.timestamp, at)}</td><td class="num">{ago(m.registered_timestamp, at)}</td>
-                <td class="num">{(look === 'bad' || m.state !== 'ACTIVE') && <button type="button" class="b" title="Only if it will not come back" onClick={() => forget(m.id)}>Forget</button>}</td>
+                <td class="num">{(look === 'bad' || m.state !== 'ACTIVE') && <button type="button" class="b" title="Remove this member from the ring, if it will not come back" onClick={() => forget(m.id)}>Forget</button>}</td>
               </tr>
             );
           })}

@@ -43,7 +43,7 @@ export const inForce = (policies: string[]) =>
 const maxChanges = 3;
 
 function cause({ changes = [] }: Forecast): string {
-  if (!changes.length) return 'Other files have taken the disk above its bound. Remove them to keep the logs.';
+  if (!changes.length) return 'Other files have pushed disk usage above its limit. Remove them to keep the logs.';
   const shown = changes.slice(0, maxChanges).map((c) => `${c.tenant ? `${c.tenant}: ` : ''}${c.before} → ${c.now}`);
   if (changes.length > maxChanges) shown.push(`${changes.length - maxChanges} more`);
   return `The retention has changed (${shown.join('; ')}). Change it back to keep the logs.`;
@@ -94,7 +94,7 @@ export function RetentionNotices({ retention: { forecast, other_clusters } }: { 
       {other_clusters?.map((other) => (
         <Notice key={`${other.cluster} ${other.member}`} kind="odd">
           <strong>Two clusters use this bucket with different retentions.</strong> The member {other.member}
-          {other.cluster ? ` of ${other.cluster}` : ''} has {other.retention}. The longer retention holds.
+          {other.cluster ? ` of ${other.cluster}` : ''} has {other.retention}. The longer retention applies.
         </Notice>
       ))}
     </>

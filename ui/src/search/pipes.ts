@@ -80,8 +80,8 @@ export async function loadChart<T>(
   const extraction = logPart(count!)!.slice(logql.length);
   const filter = rows.map((row) => `(${groupFilter(groups, row)})`).join(' or ') || `${groups[0].label}!~".*"`;
   const found = await load(column.logql.split(extraction).join(`${extraction} | ${filter}`));
-  const which = steps.length ? 'first' : 'highest';
-  return [found, cut ? [...warnings, `The chart has only the ${mostSeries} ${which} groups.`] : warnings];
+  const which = steps.length ? 'first' : 'top';
+  return [found, cut ? [...warnings, `The chart shows only the ${which} ${mostSeries} groups.`] : warnings];
 }
 
 // fieldsOf names the fields that pipes read. The store's notes on two searches differ only by these and the terms.

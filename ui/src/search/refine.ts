@@ -72,7 +72,8 @@ export const logqlOf = async (text: string, start: number, end: number, signal?:
   (await searchOf(text, start, end, signal))?.logql ?? text;
 
 export const hasSubsearch = (logql: string) => /[:=]\[found(\]| \\?")/.test(logql);
-export const needsRange = 'in(…) takes its values from one time range, so a live tail or an alert cannot have it.';
+export const needsRange =
+  'A live tail or an alert cannot use in(…), because a subsearch takes its values from one time range. Remove it, or list the values.';
 
 export const isPipe = (term: string) => /^\|\s/.test(term);
 

@@ -8,11 +8,11 @@ const outcomes = {
   lost: ['bad', 'Lost: clients do not send these lines again.'],
   retried: ['odd', 'Retried: clients are told to try again, and lose the lines if they give up. Each attempt counts.'],
   dropped: ['', 'Dropped: removed on purpose.'],
-  shortened: ['', 'Shortened: stored without a part of their attributes.'],
+  shortened: ['', 'Shortened: stored without some of their attributes.'],
 };
 
 function noneText(report: Report) {
-  if (report.restricted) return 'No refused lines of your streams are known.';
+  if (report.restricted) return 'No refused lines were recorded for your streams.';
   return `No lines${report.unknown_tenant ? ' of this tenant' : ''} were refused or dropped.`;
 }
 
@@ -23,7 +23,7 @@ export function Discards({ report, withTenants }: { report: Report; withTenants:
     <section aria-label="Refused and dropped lines">
       <header>
         <h2>Refused and dropped lines</h2>
-        <p class="quiet" title="The last start of a member, or 24 hours ago">
+        <p class="quiet" title="Counts cover up to 24 hours, and reset when a member restarts">
           counted since {local(Date.parse(report.discards_since)).slice(0, 16)}
         </p>
       </header>
@@ -58,7 +58,7 @@ export function Discards({ report, withTenants }: { report: Report; withTenants:
                       {d.value && `: ${d.value}`}
                     </code>
                   ) : (
-                    <span class="quiet">no setting</span>
+                    <span class="quiet">not configurable</span>
                   )}
                 </td>
                 <Counts of={d} />

@@ -43,7 +43,7 @@ export function UsagePage({ place }: { place: Place }) {
       </header>
       {denied && <Locked>Not allowed.</Locked>}
       {report?.restricted && (
-        <Restricted>Stored bytes are hidden, and refused lines are only those of your streams.</Restricted>
+        <Restricted>Stored bytes are hidden, and refused lines are shown only for your streams.</Restricted>
       )}
       {error && (
         <Notice kind="bad" act={again}>

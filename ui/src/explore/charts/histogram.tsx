@@ -3,7 +3,7 @@ import { levels, type Level } from '../../level';
 import { openChanged, type Compared } from '../../changed/open';
 import { beforeText } from '../../span';
 import { between, local } from '../../time';
-import { count, short } from '../../units';
+import { count, plural, short } from '../../units';
 import { clock, instant, useZone } from '../../zone';
 import { levelName, linesOf, sum, totals, type Bar } from './bars';
 import { Menu } from '../menu';
@@ -146,7 +146,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
       <div class="ticks" aria-hidden="true">{ticks(start, end, width / 80).filter((t) => ((end - t) / span) * width > 7 * tickText(t, span).length + 4).map((t) => <span key={t} data-time={t} style={{ left: `${share(t)}%` }}>{tickText(t, span)}</span>)}</div>
       {menu && chosen.current && (
         <Menu close={() => { setMenu(false); setDrag(null); }} menu={{
-          anchor: chosen.current, title: `${during(a, b)}, ${count(inside)} ${inside === 1 ? 'line' : 'lines'}`, choices: [
+          anchor: chosen.current, title: `${during(a, b)}, ${plural(inside, 'line')}`, choices: [
             { text: 'Zoom', icon: 'zoom-in', note: '↵', act: () => zoom(...linesOf(bars, a, b)) },
             { text: 'What changed?', icon: 'git-compare-arrows', note: `compared with ${beforeText(b - a)}`, act: () => changed(...linesOf(bars, a, b)) },
             ...(compared ? [{ text: 'Compare with this range', icon: 'clock' as const, note: 'use as the baseline', act: () => { const [otherFrom, otherTo] = linesOf(bars, a, b); openChanged({ ...compared, otherFrom, otherTo }); } }] : []),

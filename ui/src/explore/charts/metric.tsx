@@ -91,7 +91,7 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
         <button class="b quiet" title="Copy as a Grafana panel" onClick={() => panel().then((done) => { setCopied(done ? 'Copied' : 'Copy failed'); setTimeout(() => setCopied(''), 4000); })}><Icon name="layout-dashboard" /><span aria-live="polite">{copied || 'Panel'}</span></button>
         <Pick icon="download" label="Download" title="Download as CSV or JSON" pick={(form) => (form === 'csv' ? save('series.csv', 'text/csv', csv(series)) : save('series.json', 'application/json', JSON.stringify(series)))}><option value="csv">CSV</option><option value="json">JSON</option></Pick></header>
       <Chart series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
-      {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series. The table lists {series.length > maxRows ? `the first ${maxRows}, and the download has ` : ''}all of them.</p>}
+      {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series. The table lists {series.length > maxRows ? `the first ${maxRows}, and the download contains ` : ''}all of them.</p>}
       <table class="values">
         <thead><tr>{head('name', names.map((n) => groups.find((g) => g.label === n)?.name ?? n).join(', ') || 'series', false)}{heads.filter(([by]) => by !== 'change' || was).map(([by, text]) => head(by, text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
         <tbody>

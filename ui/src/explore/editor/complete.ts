@@ -10,7 +10,7 @@ import { rangeOpNames, rangeOps } from '../../rangeops';
 import { logqlOf } from '../../search/refine';
 import { isSearch } from '../../search/terms';
 import { phrase } from '../../search/write';
-import { bytes, count } from '../../units';
+import { bytes, plural } from '../../units';
 import { sizesOf } from '../services';
 import { termOptions } from './completesearch';
 import { once } from './once';
@@ -81,7 +81,7 @@ async function findPatterns(text: string, { start, end }: Scope, ctx: Completion
   const query = await logqlOf(text, start, end, stop.signal);
   await readChanged({ query, from: start, to: end, otherFrom: start - 1e3, otherTo: start }, (a) => { rows = a.rows; }, stop.signal, true);
   if (patterns.size > 100) patterns.clear();
-  patterns.set(text, acrossLevels(rows).slice(0, 3).map((r) => ({ label: r.value.replaceAll('<_>', '…'), detail: `${r.service}, ${count(r.lines)} ${r.lines === 1 ? 'line' : 'lines'}`, type: 'text', section: { name: 'Patterns', rank: 3 }, apply: whole(r.logql) })));
+  patterns.set(text, acrossLevels(rows).slice(0, 3).map((r) => ({ label: r.value.replaceAll('<_>', '…'), detail: `${r.service}, ${plural(r.lines, 'line')}`, type: 'text', section: { name: 'Patterns', rank: 3 }, apply: whole(r.logql) })));
   if (here()) startCompletion(view);
 }
 

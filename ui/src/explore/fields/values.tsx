@@ -3,7 +3,7 @@ import { queryRange, type Times } from '../../api';
 import { Icon } from '../../icons/icon';
 import { onlyErrors } from '../../level';
 import { addFirst, addMatcher, quote } from '../../logql';
-import { count, short } from '../../units';
+import { count, plural, short } from '../../units';
 import { Note, useLoad, Waiting } from '../load';
 import { showTable } from '../table/address';
 import { counted, loadGroups, loadNumber } from '../table/groups';
@@ -109,7 +109,7 @@ export function TopValues({ field, loaded, find, acts, leave }: Props) {
           <li key={value}>
             <button
               type="button"
-              title={`Filter for ${field.title}="${value}": ${count(lines)} ${lines === 1 ? 'line' : 'lines'}${errors ? `, ${count(errors)} with errors` : ''}`}
+              title={`Filter for ${field.title}="${value}": ${plural(lines, 'line')}${errors ? `, ${count(errors)} with errors` : ''}`}
               {...filter('=', value)}
             >
               <span class="cut">{value}</span>
@@ -144,7 +144,9 @@ export function TopValues({ field, loaded, find, acts, leave }: Props) {
         )}
       </div>
       {Number.isNaN(total) && (
-        <p class="quiet small">Frequent in the newest lines. The counts cover the whole time range.</p>
+        <p class="quiet small">
+          These values are the most frequent in the newest lines. The counts cover the whole time range.
+        </p>
       )}
       {(all || find) && total > values.length && (
         <p class="quiet small">

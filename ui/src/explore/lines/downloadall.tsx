@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Notice } from '../../parts';
-import { count } from '../../units';
+import { count, plural } from '../../units';
 import type { Shown } from '../shown';
 import { download, type Form, flagsOf, headerOf, rowsOf, saveParts } from './download';
 import { allLines } from './export';
@@ -59,7 +59,8 @@ export type Download = ReturnType<typeof useDownload>;
 // DownloadNotice shows how far a download is, and what its file lacks.
 export function DownloadNotice({ download: { job, stop, dismiss } }: { download: Download }) {
   if (!job) return null;
-  const lines = `${count(job.lines)}${job.total > job.lines ? ` of ${count(job.total)}` : ''} lines`;
+  const lines =
+    job.total > job.lines ? `${count(job.lines)} of ${plural(job.total, 'line')}` : plural(job.lines, 'line');
   if (job.running) {
     return (
       <div class="notice slow" role="status">

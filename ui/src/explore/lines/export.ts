@@ -14,7 +14,7 @@ async function* readExport(response: Response) {
   for (let partial = ''; ; ) {
     const chunk = await reader.read().catch(() => null);
     // A proxy may end a broken response cleanly, so only the store's last record counts.
-    if (!chunk || chunk.done) throw new Error('The connection to the store broke.');
+    if (!chunk || chunk.done) throw new Error('The connection to the store was lost.');
     const records = (partial + chunk.value).split('\n');
     partial = records.pop() as string;
 

@@ -1,4 +1,5 @@
 // Long entries show their first lines until somebody wants them whole.
+import { plural } from '../../units';
 import type { Range } from './matches';
 
 const most = 5; // lines that are shown as they are
@@ -18,7 +19,7 @@ export function fold(text: string, hits: Range[]): Folded {
   const cut = lines > most ? ends[first - 1] : text.length;
   if (cut > wide) {
     const left = text.length - wide;
-    return { parts: [[0, wide]], rest: `+ ${left.toLocaleString('en')} characters` };
+    return { parts: [[0, wide]], rest: `+ ${plural(left, 'character')}` };
   }
   if (cut === text.length) return { parts: [[0, cut]], rest: '' };
   const parts: Range[] = [[0, cut]];
@@ -29,5 +30,5 @@ export function fold(text: string, hits: Range[]): Folded {
     parts.push([from, Math.min(from + wide, end < 0 ? text.length : end)]);
     rest--;
   }
-  return { parts, rest: `+ ${rest.toLocaleString('en')} lines` };
+  return { parts, rest: `+ ${plural(rest, 'line')}` };
 }

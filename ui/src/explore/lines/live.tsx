@@ -4,7 +4,7 @@ import { Icon } from '../../icons/icon';
 import { levelOf, levels, type Level } from '../../level';
 import type { Settings } from '../../store';
 import { local } from '../../time';
-import { count } from '../../units';
+import { count, plural } from '../../units';
 import { turned } from '../fields/levels';
 import { download } from './download';
 import { LogList } from './loglist';
@@ -40,12 +40,12 @@ export function Live({ live: { state, query, paused, pause, stop, on }, settings
         <strong class={`pulse ${paused ? 'paused' : state.status}`}>{state.status === 'live' ? (paused ? 'Paused' : 'Live') : !on ? `Ended at ${local(state.at).slice(11)}` : 'Connecting…'}</strong>
         {state.reason && <span class="bad">{state.reason}</span>}
         <span class="quiet">{count(state.entries.length)} {state.entries.length === 1 ? 'line' : 'lines'}</span>
-        {state.dropped > 0 && <span class="bad">{count(state.dropped)} lines dropped: they arrived too fast</span>}
+        {state.dropped > 0 && <span class="bad">{plural(state.dropped, 'line')} dropped: lines arrived too fast</span>}
         {state.gap && <span class="bad">Some lines were missed while disconnected</span>}
-        {state.forgotten > 0 && <span class="quiet">{count(state.forgotten)} older lines discarded</span>}
+        {state.forgotten > 0 && <span class="quiet">{plural(state.forgotten, 'older line')} discarded</span>}
         <span class="levels" role="group" aria-label="Levels">{all.map((l) => <button key={l} class={`lvl ${l}`} aria-pressed={!kept.length || kept.includes(l)} onClick={(e) => setKept(turned(kept.length ? kept : null, all, l, e.ctrlKey || e.metaKey))}>{l}</button>)}</span>
         <span class="grow" />
-        <Save what={`these ${count(entries.length)} lines`} save={(form) => download(form, entries, settings.columns)} />
+        <Save what={plural(entries.length, 'line')} save={(form) => download(form, entries, settings.columns)} />
         {on ? <button class="b quiet" onClick={pause}><Icon name={paused ? 'play' : 'pause'} />{paused ? 'Resume' : 'Pause'}<kbd class="wide">Space</kbd></button> : <button class="b quiet" onClick={stop}>Back to results</button>}
       </div>
       {entries.length > 0 ? <LogList query={query} entries={entries} settings={settings} change={change} marked="" open={open} show={show} />

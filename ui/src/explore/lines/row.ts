@@ -3,7 +3,7 @@
 // a row leaves out comes back if the query matched it.
 import type { Entry } from '../../api';
 import { levelOf } from '../../level';
-import { count, seconds } from '../../units';
+import { plural, seconds } from '../../units';
 import { plain, type Span, spans } from './ansi';
 import { attributesOf, type InStream } from './attributes';
 import { excerpt, type Piece, type Shown } from './excerpt';
@@ -157,7 +157,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   else if (exceptionIsDeep) {
     const first = textLines[0].replace(traceback, '');
     lines = [...(first ? [message(0, first.length)] : []), ...below];
-    rest = `+ ${count(textLines.length - lines.length)} lines`;
+    rest = `+ ${plural(textLines.length - lines.length, 'line')}`;
   } else {
     const folded = fold(text, find(text));
     rest = folded.rest;
