@@ -25,7 +25,7 @@ func (a *API) changed(w http.ResponseWriter, r *http.Request) error {
 	req.Other.End = in.anyTime("other_end", req.Now.Start)
 	req.Other.Start = in.anyTime("other_start", req.Other.End-length)
 	if length < int64(time.Second) || req.Other.End-req.Other.Start < int64(time.Second) {
-		in.fail(badRequest("each of the two times must be a second long at least"))
+		in.fail(badRequest("both time ranges must be at least one second long"))
 	}
 	req.LookEarlier = r.Form.Get("other_start") == "" && r.Form.Get("other_end") == ""
 	req.Limit = in.limit("limit", defaultChangedLimit)

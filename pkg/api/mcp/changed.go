@@ -195,6 +195,9 @@ func (c *call) changeRow(r *logdiff.Row, what string) string {
 	if r.Until != "" {
 		row += " until " + c.out.clock(nanosOf(r.Until), time.TimeOnly)
 	}
+	if r.OtherStart != "" {
+		row += "; compared with " + spanText(model.Interval{Start: nanosOf(r.OtherStart), End: nanosOf(r.OtherEnd)})
+	}
 	if len(r.With) > 0 {
 		row += "; with " + valuesText(r.With, width)
 	}

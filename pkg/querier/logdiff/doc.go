@@ -17,5 +17,5 @@
 //     services that it explains. Events just before the first rows are listed with them (examples.go).
 //     The order is a hint, and names no cause. A limit cuts harmless rows before errors (limit.go).
 //
-// If that finds no trouble, the other time range may have the same trouble, and an earlier one is tried (earlier.go).
+// A service without trouble may have the same trouble in both ranges, so earlier ranges are tried for it (earlier.go).
 package logdiff

@@ -1,7 +1,10 @@
 package logdiff
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -9,43 +12,110 @@ import (
 	"logstore/pkg/model"
 )
 
-// lookEarlier is for a comparison that found no trouble. The other time range may hold the same trouble, so it tries
-// earlier ranges. It returns the first comparison that finds trouble at the beginning of the time to explain, or nil.
-//
-// The lines that were read show whether trouble began within the other range. Ranges before that one have to be read,
-// which is done only if the lines are few.
+// lookEarlier is for the services in which a comparison found no trouble. The other time range may hold the same
+// trouble, so it tries earlier ranges. Each service takes the first one that shows trouble at the beginning of the time
+// to explain. If no service had trouble so far, that comparison replaces c. Otherwise it only adds its trouble.
 func (c *comparison) lookEarlier(
 	ctx context.Context, q *sampler.Source, report func(Progress) error,
 ) (*comparison, error) {
-	req := c.req
-	var ranges []TimeRange
-	begun := c.table.troubleSince(req.Other.Start + req.Other.length()/4)
-	if len(begun) > 0 {
-		// The beginning is known to within a part.
-		ranges = append(ranges, TimeRange{req.Other.Start, begun[0].since - c.table.partLength()})
+	req, troubled := c.req, c.troubledServices()
+	isKnown := func(r *Row) bool { return troubled[r.Service] }
+	isCalm := func(s *service) bool { return !troubled[s.name] }
+	wasCalm := func(g sampler.Group) bool { return !troubled[g.Service] }
+
+	var begun []*Row
+	if slices.ContainsFunc(c.table.order, isCalm) {
+		begun = slices.DeleteFunc(c.table.troubleSince(req.Other.Start+req.Other.length()/4), isKnown)
 	}
-	if c.progress.Of <= maxLines/2 {
-		length, yesterday := req.Other.length(), int64(24*time.Hour)-req.Now.length()
-		for _, back := range []int64{length, 3 * length, 7 * length, yesterday} {
-			if back >= length {
-				ranges = append(ranges, TimeRange{req.Other.Start - back, req.Other.End - back})
-			}
-		}
-	}
-	for _, req.Other = range ranges {
+	for _, req.Other = range c.earlierRanges(begun) {
 		// An earlier range may be beyond the tenant's limits, or older than its lines. Its rates are the usual ones
 		// only if its beginning has lines.
 		beginning := model.Interval{Start: req.Other.Start, End: req.Other.Start + req.Other.length()/3}
-		if counts, err := q.Count(ctx, req.Expr, beginning); err != nil || len(counts) == 0 {
+		counts, err := q.Count(ctx, req.Expr, beginning)
+		if err != nil || len(counts) == 0 {
+			continue
+		}
+		groups := slices.Collect(maps.Keys(counts)) // A service that has long been silent is only among these.
+		if !slices.ContainsFunc(c.table.order, isCalm) && !slices.ContainsFunc(groups, wasCalm) {
 			continue
 		}
 		earlier, err := compare(ctx, q, req, report)
-		if err == nil && slices.ContainsFunc(earlier.rows, earlier.table.isOngoing) {
-			earlier.backdate(begun)
-			return earlier, nil
+		if err != nil {
+			continue
+		}
+		found := slices.DeleteFunc(slices.Clone(earlier.rows), func(r *Row) bool {
+			return isKnown(r) || !earlier.table.isOngoing(r)
+		})
+		if len(found) == 0 {
+			continue
+		}
+
+		earlier.backdate(begun)
+		if len(troubled) == 0 {
+			c = earlier
+			c.progress.OtherStart, c.progress.OtherEnd = req.Other.texts()
+		} else {
+			c.addRows(found, req.Other)
+		}
+		troubled = c.troubledServices()
+	}
+	if len(troubled) > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		c.progress.Warnings = []string{"the comparison with earlier ranges timed out, so older problems may be missing"}
+		return c, nil
+	}
+	return c, ctx.Err()
+}
+
+func (c *comparison) troubledServices() map[string]bool {
+	troubled := map[string]bool{}
+	for _, r := range c.rows {
+		if r.isClearTrouble() {
+			troubled[r.Service] = true
 		}
 	}
-	return nil, ctx.Err()
+	return troubled
+}
+
+// earlierRanges returns the ranges to try, given the troubles that began within the other range: the time before the
+// strongest of them, and before the oldest. Ranges before the other one are tried only if the lines are few.
+func (c *comparison) earlierRanges(begun []*Row) (ranges []TimeRange) {
+	other := c.req.Other
+	if len(begun) > 0 {
+		part := c.table.partLength() // A beginning is known to within a part.
+		ranges = append(ranges, TimeRange{other.Start, begun[0].since - part})
+		oldest := slices.MinFunc(begun, func(a, b *Row) int { return cmp.Compare(a.since, b.since) })
+		if oldest.Service != begun[0].Service && oldest.since < ranges[0].End {
+			ranges = append(ranges, TimeRange{other.Start, oldest.since - part})
+		}
+	}
+	if c.progress.Of <= maxLines/2 {
+		length, yesterday := other.length(), int64(24*time.Hour)-c.req.Now.length()
+		for _, back := range []int64{length, 3 * length, 7 * length, yesterday} {
+			if back >= length {
+				ranges = append(ranges, TimeRange{other.Start - back, other.End - back})
+			}
+		}
+	}
+	return ranges
+}
+
+// addRows adds rows that were compared with an earlier range. They lead their services, and replace the weaker rows
+// about the same lines.
+func (c *comparison) addRows(found []*Row, other TimeRange) {
+	added := map[string]int{}
+	for _, r := range found {
+		added[r.Service]++
+		r.turn = added[r.Service]
+		r.OtherStart, r.OtherEnd = other.texts()
+		c.rows = slices.DeleteFunc(c.rows, func(old *Row) bool { return old.LogQL == r.LogQL })
+	}
+	for _, r := range c.rows {
+		r.turn += added[r.Service]
+	}
+	c.rows = append(c.rows, found...)
+	slices.SortStableFunc(c.rows, func(a, b *Row) int {
+		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(b.serviceScore, a.serviceScore))
+	})
 }
 
 // isOngoing reports whether a row is clear trouble that was under way when the time to explain began.

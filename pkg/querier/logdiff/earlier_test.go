@@ -86,3 +86,26 @@ func TestEarlierRangeInventsNoTrouble(t *testing.T) {
 		require.Empty(t, progress.OtherStart, name)
 	}
 }
+
+func TestEachServiceGetsItsOwnEarlierRange(t *testing.T) {
+	s := slowdown(t, -half-100)
+	s.every("mailer", 5, -3*half, half+400, "level=info msg=polled")
+	s.every("shop", 2, -3*half, 2*half, served)
+	s.every("shop", 3, 500, 2*half, "level=error msg=unreachable")
+	// Only the range just before shows this trouble.
+	s.every("cart", 2, -3*half, 2*half, served)
+	s.every("cart", 3, -3*half, -100, "level=error msg=locked")
+	s.every("cart", 3, half, 2*half, "level=error msg=locked")
+
+	rows, progress := s.compare(true)
+	require.Empty(t, progress.OtherStart)
+	var got []string
+	for _, r := range rows {
+		got = append(got, r.Service+" "+r.Change+" "+r.OtherStart)
+	}
+	want := []string{"mailer silent ", "cart new ", "shop new " + nanos(0), "orders higher " + nanos(-3*half)}
+	require.ElementsMatch(t, want, got[:min(len(got), len(want))])
+	for i := range 3 {
+		require.Greater(t, rows[i].serviceScore, rows[i+1].serviceScore, "the services are ranked together")
+	}
+}

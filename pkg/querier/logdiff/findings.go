@@ -47,7 +47,10 @@ func (t *table) rows() (out []*Row) {
 	foldRare(suspects)
 	out = append(out, inTurns(suspects)...)
 	for _, s := range suspects {
-		out = append(out, t.retryRows(s.service)...)
+		for _, r := range t.retryRows(s.service) {
+			r.turn = math.MaxInt16
+			out = append(out, r)
+		}
 	}
 	return out
 }

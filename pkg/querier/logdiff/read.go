@@ -2,7 +2,6 @@ package logdiff
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"time"
 
@@ -22,6 +21,11 @@ const (
 type TimeRange struct{ Start, End int64 }
 
 func (s TimeRange) length() int64 { return s.End - s.Start }
+
+// texts returns the bounds as the API writes them.
+func (s TimeRange) texts() (start, end string) {
+	return strconv.FormatInt(s.Start, 10), strconv.FormatInt(s.End, 10)
+}
 
 // Request selects what is compared.
 type Request struct {
@@ -74,15 +78,9 @@ func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) 
 	if err != nil {
 		return err
 	}
-	if req.LookEarlier && !req.Patterns && !slices.ContainsFunc(c.rows, (*Row).isClearTrouble) {
-		earlier, err := c.lookEarlier(ctx, warned, report)
-		if err != nil {
+	if req.LookEarlier && !req.Patterns {
+		if c, err = c.lookEarlier(ctx, warned, report); err != nil {
 			return err
-		}
-		if earlier != nil {
-			c = earlier
-			c.progress.OtherStart = strconv.FormatInt(c.req.Other.Start, 10)
-			c.progress.OtherEnd = strconv.FormatInt(c.req.Other.End, 10)
 		}
 	}
 	for _, r := range limitRows(c.rows, req.Limit) {
@@ -90,7 +88,7 @@ func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) 
 			return err
 		}
 	}
-	c.progress.Warnings = warned.Warnings()
+	c.progress.Warnings = append(warned.Warnings(), c.progress.Warnings...)
 	return emit(c.progress)
 }
 

@@ -54,6 +54,9 @@ type Row struct {
 	// OtherLines is the number of lines in the other time range, and OtherLevel the level that the message had there.
 	OtherLines int64  `json:"other_lines"`
 	OtherLevel string `json:"other_level,omitempty"`
+	// OtherStart and OtherEnd are set if this row was compared with an earlier range than the others.
+	OtherStart string `json:"other_start,omitempty"`
+	OtherEnd   string `json:"other_end,omitempty"`
 	// Rate and OtherRate are lines per second. Expected is the number of lines that OtherRate would give in this time
 	// range.
 	Rate      float64 `json:"rate"`
@@ -81,6 +84,9 @@ type Row struct {
 	LogQL       string    `json:"logql"`
 
 	since int64
+	// turn and serviceScore give the order of rows: the first row of each service has turn 1.
+	turn         int
+	serviceScore float64
 	// score is the evidence for the change, in standard errors.
 	score float64
 	// surprise is the size of the change: the logarithm of the factor between its lines and the expected ones.

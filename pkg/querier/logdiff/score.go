@@ -120,6 +120,7 @@ func inTurns(suspects []*suspect) (out []*Row) {
 		more = false
 		for _, s := range suspects {
 			if turn < len(s.rows) {
+				s.rows[turn].turn, s.rows[turn].serviceScore = turn+1, s.score
 				out, more = append(out, s.rows[turn]), true
 			}
 		}

@@ -36,6 +36,9 @@ type Change struct {
 	Tail *NumberTail `json:"tail,omitempty"`
 	// Until is the time at which a silent service went on writing, if it did.
 	Until string `json:"until,omitempty"`
+	// OtherStart and OtherEnd are set if this change was compared with an earlier range than the others.
+	OtherStart string `json:"other_start,omitempty"`
+	OtherEnd   string `json:"other_end,omitempty"`
 	// Events are the deployments, settings and jobs just before the change.
 	Events []Event `json:"events,omitempty"`
 

@@ -24,12 +24,14 @@ func changedCommand() *cli.Command {
 	var with durationFlag
 	var limit int
 	return &cli.Command{
-		Name: "changed", Args: "[TERM...]", Summary: "compare the lines of a time range with those before",
-		Help: `Compares the time that -since, -from and -to name with the one before it, of the same length: the volume of each service, the patterns of
-messages, the values of labels and fields, and the distributions of numbers. The services that changed most come first, each with its errors
-first. That order is a hint: the cause may be further down, or in no log. -limit cuts harmless differences before errors.
-If the time before has the same trouble, an earlier one is compared. Beyond 100,000 lines a sample is read. With
--json each difference has the members of the API's rows, among them the query that finds its lines.
+		Name: "changed", Args: "[TERM...]", Summary: "show what changed in a time range, compared with the range before",
+		Help: `Compares the time range (-since, -from, -to) with the preceding range of the same length: the volume of each
+service, message patterns, the values of labels and fields, and the distributions of numbers.
+
+The services that changed most come first, each with its errors first. The order is only a hint: the cause may be
+further down, or not in the logs at all. -limit drops harmless differences before errors. If a service had the same
+problem in the preceding range, it is compared with an earlier one. Above 100,000 lines, a sample is read. -json prints
+the rows of the API, which include the query that finds each row's lines.
 
 The argument is a search, the name of a service, or a log query. Without it all services are compared.
 
@@ -40,7 +42,7 @@ The argument is a search, the name of a service, or a log query. Without it all 
 		Flags: func(set *flag.FlagSet) {
 			l.register(set)
 			with = 0
-			set.Var(&with, "before", "compare with the time that lies this `DURATION` before; the time just before if not given")
+			set.Var(&with, "before", "compare with the range this `DURATION` earlier (default: the preceding range)")
 			set.IntVar(&limit, "limit", 20, "maximum number of `DIFFERENCES` to list")
 		},
 		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, now client.TimeRange, args []string) error {
@@ -65,6 +67,7 @@ The argument is a search, the name of a service, or a log query. Without it all 
 				io.Notef("The change began before this time range, so it is compared with an earlier one: %s to %s.",
 					nanosText(found.OtherStart, time.DateTime), nanosText(found.OtherEnd, time.DateTime))
 			}
+			noteEarlierRanges(io, found.Changes)
 			list, read, of := found.Changes, found.Read, found.Of
 			switch {
 			case l.json || l.quiet:
@@ -85,6 +88,18 @@ The argument is a search, the name of a service, or a log query. Without it all 
 			}
 			return cmp.Or(writeChanges(io, changeTable(list), io.Columns()), l.check(true))
 		}),
+	}
+}
+
+// noteEarlierRanges names the services that were compared with a range of their own.
+func noteEarlierRanges(io *cli.IO, list []client.Change) {
+	noted := map[string]bool{}
+	for _, c := range list {
+		if c.OtherStart != "" && !noted[c.Service] {
+			noted[c.Service] = true
+			io.Notef("The change in %q began before this time range, so it is compared with an earlier one: %s to %s.",
+				c.Service, nanosText(c.OtherStart, time.DateTime), nanosText(c.OtherEnd, time.DateTime))
+		}
 	}
 }
 
