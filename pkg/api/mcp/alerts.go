@@ -28,7 +28,7 @@ func (c *call) alerts(ctx context.Context) error {
 		return err
 	}
 	if slices.ContainsFunc(ids, labelpolicy.From(ctx).Restricts) {
-		return refuse("alerts concern all streams, so they need credentials without a label policy")
+		return refuse("alerts cover all streams, so they require credentials without a label policy")
 	}
 	if c.deps.Rules == nil {
 		return refuse("this store does not show its alerts, because ruler.enable_api is false")
@@ -61,15 +61,15 @@ func (c *call) alerts(ctx context.Context) error {
 		}
 	}
 	c.out.list(len(rows), "firing rule", "ask for one tenant")
-	c.out.gapAdvice = "pass the query of a rule to the tool metric"
-	c.out.note("the present state of %s; start and end do not apply", count(evaluated, "alerting rule"))
+	c.out.gapAdvice = "pass a rule's query to the metric tool"
+	c.out.note("the current state of %s; start and end do not apply", count(evaluated, "alerting rule"))
 	return c.out.keep(firing, len(rows), func(i int) (string, error) { return rows[i], nil })
 }
 
 // ruleRow returns the row of a rule that fires, or "". A rule that fails cannot fire, so it gives a warning.
 func (c *call) ruleRow(ctx context.Context, rule *rules.RuleStatus, owner string) string {
 	if rule.LastError != "" {
-		querier.Warn(ctx, fmt.Sprintf("the rule %s fails: %s", rule.Name, redact.Places(rule.LastError)))
+		querier.Warn(ctx, fmt.Sprintf("the rule %s is failing: %s", rule.Name, redact.Places(rule.LastError)))
 	}
 	isPending := func(a rules.AlertStatus) bool { return a.State != "firing" }
 	firing := slices.DeleteFunc(slices.Clone(*rule.Alerts), isPending)

@@ -44,7 +44,7 @@ func readArguments(t *tool, raw json.RawMessage) *arguments {
 	for name, value := range values {
 		if _, ok := known[name]; !ok {
 			names := strings.Join(t.parameterNames(), ", ")
-			a.fail("%s has no argument %q; it has %s", t.name, truncate.Name(name), names)
+			a.fail("%s has no argument %q; valid arguments: %s", t.name, truncate.Name(name), names)
 			continue
 		}
 		switch value.(type) {
@@ -52,7 +52,7 @@ func readArguments(t *tool, raw json.RawMessage) *arguments {
 		case string, json.Number, bool:
 			a.values[name] = strings.TrimSpace(fmt.Sprint(value))
 		default:
-			a.fail("%s must be of the type %s", name, known[name].Type)
+			a.fail("%s must be of type %s", name, known[name].Type)
 		}
 	}
 	return a
@@ -83,7 +83,7 @@ func (a *arguments) number(name string, fallback, least, most int) int {
 func (a *arguments) flag(name string) bool {
 	on, err := strconv.ParseBool(a.values[name])
 	if err != nil && a.values[name] != "" {
-		a.fail("%s must be true or false", name)
+		a.fail("%s must be true or false, not %q", name, truncate.Name(a.values[name]))
 	}
 	return on
 }
@@ -96,7 +96,7 @@ func (a *arguments) time(name string, fallback int64, now time.Time) int64 {
 	}
 	t, ok := parseTime(text, now)
 	if !ok || t.Before(time.Unix(0, 0)) || t.After(time.Unix(0, maxTime)) {
-		a.fail("%s is %q; write a time such as %s, or 15m for 15 minutes ago", name, truncate.Name(text),
+		a.fail("invalid %s %q: use a time such as %s, or 15m for 15 minutes ago", name, truncate.Name(text),
 			now.UTC().Format(time.RFC3339))
 		return fallback
 	}

@@ -82,7 +82,7 @@ func (c *call) readTimes() error {
 	}
 	for i, span := range []model.Interval{c.span, c.other} {
 		if prefix := []string{"", "other_"}[i]; span.Empty() {
-			a.fail("%sstart is %s, which is not before %send, %s",
+			a.fail("%sstart (%s) must be before %send (%s)",
 				prefix, timeText(span.Start), prefix, timeText(span.End))
 		}
 	}
@@ -115,7 +115,7 @@ func (c *call) translate(ctx context.Context, text string, span model.Interval) 
 		return nil, err
 	}
 	if t.Pipes().Written != nil {
-		return nil, refuse("this search has pipes: pass it to the tool search")
+		return nil, refuse("this tool does not accept pipes: use the search tool")
 	}
 	advice := t.NewAdvice()
 	if t, err = t.Resolve(ctx, guarded{c.deps.Querier, c}, span, advice); err != nil {
@@ -148,7 +148,7 @@ func (c *call) logQuery(ctx context.Context, span model.Interval) (*syntax.LogQu
 	}
 	query, ok := expr.(*syntax.LogQuery)
 	if !ok {
-		return nil, refuse("this is a metric query: pass it to the tool metric")
+		return nil, refuse("this is a metric query: use the metric tool")
 	}
 	return query, nil
 }

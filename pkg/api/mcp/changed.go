@@ -24,7 +24,7 @@ import (
 func (c *call) changed(ctx context.Context) error {
 	limit := c.args.number("limit", 8, 1, maxCounted)
 	if min(c.span.End-c.span.Start, c.other.End-c.other.Start) < int64(time.Second) {
-		return refuse("each of the two time ranges must be at least a second long")
+		return refuse("both time ranges must be at least one second long")
 	}
 	query, err := c.logQuery(ctx, c.both()) // A service that fell silent has lines only in the other range.
 	if err != nil {
@@ -127,9 +127,9 @@ func (c *call) whatHappened(ctx context.Context, r *logdiff.Row, filtered bool) 
 		return "stopped: " + matching, nil // The row stands without the look.
 	case len(last) > 0:
 		at := c.out.clock(last[0].Timestamp, time.TimeOnly)
-		return "stopped: " + matching + ", while the service wrote until " + at, err
+		return "stopped: " + matching + ", but the service kept logging until " + at, err
 	}
-	return "silent: all lines, also without the filter", err
+	return "silent: all lines, even without the filter", err
 }
 
 func serviceOf(r *logdiff.Row) string {
@@ -165,7 +165,7 @@ func (c *call) compare(
 func (c *call) noteComparison(ctx context.Context, p logdiff.Progress) {
 	querier.Warn(ctx, p.Warnings...)
 	if p.Read < p.Of {
-		c.out.sampled = fmt.Sprintf("%d of %d lines were read, and a shorter range gets more", p.Read, p.Of)
+		c.out.sampled = fmt.Sprintf("%d of %d lines were read (shorten the range for a fuller sample)", p.Read, p.Of)
 	}
 	other, why := c.other, ""
 	if p.OtherStart != "" {
@@ -178,7 +178,7 @@ func (c *call) noteComparison(ctx context.Context, p logdiff.Progress) {
 	}
 	c.out.note("%s, compared with %s of %s%s", count(lines, "line"), count(p.Of-lines, "line"), spanText(other), why)
 	if lines > 0 && lines == p.Of {
-		c.out.note("note: everything is new, so the order means little; set other_start to a time with lines")
+		c.out.note("note: the baseline is empty, so everything is new; set other_start to a time with lines")
 	}
 }
 

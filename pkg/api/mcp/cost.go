@@ -20,7 +20,7 @@ type tooCostly struct{ estimate, limit int64 }
 
 func (e *tooCostly) Error() string {
 	return fmt.Sprintf("the call would read an estimated %s (%d bytes), and the limit logstore.mcp.max_bytes_read "+
-		"is %s: shorten the time range, or select streams by service or label; the tool overview lists them",
+		"is %s: shorten the time range, or select streams by service or label; the overview tool lists them",
 		bytesize.Short(float64(e.estimate)), e.estimate, bytesize.Short(float64(e.limit)))
 }
 

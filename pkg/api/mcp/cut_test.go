@@ -43,7 +43,7 @@ func TestNewErrorsAreNotCrowdedOut(t *testing.T) {
 		require.Contains(t, text, "cannot write journal")
 	}
 	for _, a := range []args{{"limit": 1}, {"max_bytes": minBudget}} {
-		require.Regexp(t, `(?s)cut: 1 of 13 rows, without 1 row with new errors.*left out: "ledger"`,
+		require.Regexp(t, `(?s)cut: 1 of 13 rows, omitting 1 row with new errors.*omitted: "ledger"`,
 			s.text("changed", a))
 	}
 	require.Contains(t, s.text("patterns", args{"limit": 2}), `6 error in "ledger"`)
@@ -70,7 +70,8 @@ func TestFilterMakesNoOutage(t *testing.T) {
 	}
 	for _, query := range []string{"level:error", "-served", `{stream="err"}`, `{service_name=~".+"} |= "cannot"`} {
 		text := s.text("changed", args{"query": query})
-		require.Contains(t, text, `"cart" stopped: the lines that match the query, while the service wrote until 08:59`)
+		require.Contains(t, text,
+		`"cart" stopped: the lines that match the query, but the service kept logging until 08:59`)
 		require.Contains(t, text, `"mail" silent: all lines`)
 	}
 	require.NotContains(t, s.text("changed", args{"query": "stock OR send"}), "silent")
@@ -98,7 +99,7 @@ func TestMetricKeepsSpikesAndDrops(t *testing.T) {
 	const query = `max by (pod) (max_over_time({service_name="api"} | logfmt | unwrap took [$__auto]))`
 	require.Regexp(t, `(?s):\n{pod="highest"} .*\n{pod="drop"} .*\n{pod="low spike"} `,
 		s.text("metric", args{"query": query}))
-	require.Contains(t, s.call("metric", args{"query": query, "limit": 1})[0], "without 2 rows with spikes or drops")
+	require.Contains(t, s.call("metric", args{"query": query, "limit": 1})[0], "omitting 2 rows with spikes or drops")
 }
 
 func TestSearchKeepsTheCluesOfALine(t *testing.T) {

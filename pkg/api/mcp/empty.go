@@ -78,12 +78,12 @@ func (c *call) explainSelector(ctx context.Context, matchers []*labels.Matcher) 
 			continue
 		}
 		if len(values) > 0 {
-			c.noteNearest("no stream has "+c.clause(m.String())+"; nearest values", m.Value, values)
+			c.noteNearest("no stream has "+c.clause(m.String())+"; closest values", m.Value, values)
 			return nil
 		}
 		names, err := c.deps.Querier.LabelNames(ctx, request)
 		if len(names) > 0 {
-			c.noteNearest("no stream has the label "+word(m.Name)+"; nearest labels", m.Name, names)
+			c.noteNearest("no stream has the label "+word(m.Name)+"; closest labels", m.Name, names)
 			return err
 		}
 		break
@@ -109,7 +109,7 @@ func (c *call) noteNearestTimes(ctx context.Context, matchers []*labels.Matcher)
 
 // explainStage names a filter that none of the lines of a query passes, and the values of the label that it tests.
 func (c *call) explainStage(ctx context.Context, query *syntax.LogQuery, stage syntax.Stage) error {
-	c.out.note("there are lines, but none passes %s", c.clause(stage.String()))
+	c.out.note("there are lines, but none matches %s", c.clause(stage.String()))
 	filter, ok := stage.(*syntax.LabelFilterStage)
 	if !ok {
 		return nil
@@ -128,7 +128,7 @@ func (c *call) explainStage(ctx context.Context, query *syntax.LogQuery, stage s
 	if len(values) == 0 {
 		return c.noteNearestNames(ctx, query, name)
 	}
-	c.noteNearest("nearest values of "+word(name), value, values)
+	c.noteNearest("closest values of "+word(name), value, values)
 	return nil
 }
 
@@ -156,7 +156,7 @@ func (c *call) noteNearestNames(ctx context.Context, query *syntax.LogQuery, nam
 		return err
 	}
 	if logdiff.IsHeaderField(name) {
-		c.out.note("if the tool changed has shown %s, it is a part of the lines: search for its value as text", name)
+		c.out.note("%s, as shown by the changed tool, is not a field: search for its value as text", name)
 	}
 	fields, err := c.detectedFields(ctx, query)
 	for _, f := range fields {
@@ -166,7 +166,7 @@ func (c *call) noteNearestNames(ctx context.Context, query *syntax.LogQuery, nam
 		}
 		names = append(names, f.Label)
 	}
-	c.noteNearest("no line has "+word(name)+"; nearest names", name, names)
+	c.noteNearest("no line has "+word(name)+"; closest names", name, names)
 	return err
 }
 

@@ -158,7 +158,7 @@ func (c *call) metricQuery(ctx context.Context, step time.Duration) (expr syntax
 	}
 	query, counted := expr.(*syntax.LogQuery)
 	if !counted && c.args.text("by") != "" {
-		return nil, false, refuse("by is for a search or a log query; a metric query groups with sum by (...)")
+		return nil, false, refuse("the argument by cannot group a metric query: use sum by (...) in the query")
 	}
 	if !counted {
 		return expr, false, nil
@@ -185,7 +185,7 @@ func (c *call) evaluationStep(expr syntax.Expr, step time.Duration) time.Duratio
 			return step / n
 		}
 	}
-	c.out.sampled = fmt.Sprintf("windows of %s leave out most of each step, and [$__auto] does not", windowText(window))
+	c.out.sampled = fmt.Sprintf("windows of %s skip most of each step: use [$__auto] instead", windowText(window))
 	return step
 }
 
@@ -252,7 +252,7 @@ func (c *call) notePoints(step, fine time.Duration, points int, counted bool) {
 	if counted {
 		what = fmt.Sprintf("lines in the %s before", windowText(step))
 	} else if fine < step {
-		what = fmt.Sprintf("greatest values in the %s before", windowText(step))
+		what = fmt.Sprintf("maximum values in the %s before", windowText(step))
 	}
 	if times := strings.Join(ends, " "); len(times) <= c.out.width() {
 		c.out.note("%s %s:", what, times)

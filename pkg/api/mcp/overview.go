@@ -47,7 +47,7 @@ func (c *call) overview(ctx context.Context) error {
 		return err
 	}
 	if len(errorsOf) < len(services) {
-		c.out.note("unknown errors: no line has a level, and no request is recognised")
+		c.out.note("errors are unknown for services that have neither log levels nor access logs")
 	}
 	c.out.note("%s, lines, errors, first line, last line:", word(label))
 
@@ -119,7 +119,7 @@ func (c *call) errorsByService(ctx context.Context, query *syntax.LogQuery, labe
 	failed := search.Errors(query)
 	err := c.afford(ctx, query, c.span)
 	if costly := (*tooCostly)(nil); errors.As(err, &costly) {
-		c.out.note("note: errors are counted by level alone, without the responses of 5xx in access logs")
+		c.out.note("note: errors are counted by level alone; 5xx responses in access logs are not included")
 		failed, err = syntax.ParseLog(fmt.Sprintf("%s | %s=~%q", query, levelLabel, logline.ErrorLevels))
 	} else if err == nil {
 		requests, err = c.frequent(ctx, search.Requests(query), label, maxCounted)

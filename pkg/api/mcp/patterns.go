@@ -36,7 +36,7 @@ func (c *call) patterns(ctx context.Context) error {
 		return err
 	}
 	if found.Sampled {
-		c.out.sampled = "counts are estimates, and a shorter range or a narrower query also finds rare patterns"
+		c.out.sampled = "counts are estimates (shorten the range or narrow the query to find rare patterns)"
 	}
 	querier.Warn(ctx, found.Incomplete...)
 	c.out.list(len(found.Patterns), "pattern", "narrow the query")

@@ -99,7 +99,7 @@ func (p *printer) widest(page []excerpt, least, most int) int {
 }
 
 func (p *printer) commonNote(width int) string {
-	return "labels of all lines: " + labelsText(p.common, width)
+	return "labels common to all lines: " + labelsText(p.common, width)
 }
 
 // row returns the lines of an excerpt. Only the match has the labels of the stream.

@@ -20,7 +20,7 @@ func TestSearch(t *testing.T) {
 	s.add(service("web", "pod", "b"), 2.5, "unknown", `a "second"`)
 	require.Equal(t, []string{
 		theHour + "complete: 2 lines, newest first",
-		`labels of all lines: {service_name="web"}`,
+		`labels common to all lines: {service_name="web"}`,
 		`08:00:02.500 {pod="b"} "a \"second\""`,
 		`08:00:01.000 info {pod="a" trace_id="7"} "first"`,
 	}, s.call("search", args{"limit": 2}))
@@ -65,7 +65,7 @@ func TestCursorOfAnotherQueryOrWithATypo(t *testing.T) {
 	s := newShop(t)
 	cursor := cursorInResult.FindStringSubmatch(s.call("search", args{"query": "served"})[0])[1]
 	require.Contains(t, s.refused("search", args{"query": "cart", "cursor": cursor}), "another query")
-	require.Contains(t, s.refused("search", args{"query": "served", "cursor": cursor[:9] + cursor[13:]}), "damaged")
+	require.Contains(t, s.refused("search", args{"query": "served", "cursor": cursor[:9] + cursor[13:]}), "invalid cursor")
 }
 
 func TestContext(t *testing.T) {

@@ -30,7 +30,7 @@ type tool struct {
 
 var (
 	commonParameters = map[string]parameter{
-		"start":     {"string", "RFC 3339, or 15m for 15 minutes ago. Default: an hour before end"},
+		"start":     {"string", "RFC 3339, or 15m for 15 minutes ago. Default: 1h before end"},
 		"end":       {"string", "Default: now"},
 		"tenant":    {"string", "Only if you have several"},
 		"max_bytes": {"integer", "Default 8000, at most 40000"},
@@ -41,19 +41,19 @@ var (
 var tools = []tool{
 	{
 		name:        "overview",
-		description: "Lists the services with their lines, errors, and first and last line, and the names of labels.",
+		description: "Lists label names, and each service's line count, error count, and first and last timestamp.",
 		own:         map[string]parameter{"query": queryParameter},
 		run:         summary((*call).overview),
 	},
 	{
 		name: "changed",
 		description: "Start here for an incident. Compares the range with the one before it: new errors, services " +
-			"that fell silent, patterns and values that came or went, slower durations. The order is a hint, " +
+			"that fell silent, patterns and values that appeared or vanished, slowdowns. The order is a hint, " +
 			"not the cause. Each row has the LogQL of its lines.",
 		own: map[string]parameter{
 			"query":       queryParameter,
 			"other_start": {"string", "Start of a healthy range to compare with"},
-			"other_end":   {"string", "Its end"},
+			"other_end":   {"string", "End of that range"},
 			"limit":       {"integer", "Rows, default 8"},
 		},
 		run: summary((*call).changed),
@@ -70,28 +70,29 @@ var tools = []tool{
 	},
 	{
 		name: "search",
-		description: "Returns lines, newest first. A lower limit shortens long lines less. To follow a request, " +
+		description: "Returns lines, newest first. Lower the limit to see more of long lines. To follow a request, " +
 			"search for its trace ID.",
 		own: map[string]parameter{
 			"query": {"string", `LogQL, or terms that must all match: timeout "connection reset" service:cart ` +
 				`level>=error status:(502 OR 504) duration>500ms pod:api-* -healthz. Words match in any case, also ` +
 				`in attributes. Fields are labels, JSON, logfmt, and status, method, path, route and duration of ` +
-				`access logs. Also id:in(level:error | fields id). Pipes: | stats count, share(level:error), ` +
-				`p95(duration) by route | sort count desc | limit 5; top user; histogram duration`},
+				`access logs. Subsearch: id:in(level:error | fields id). Pipes, also after LogQL: | stats count, ` +
+				`share(level:error), p95(duration) by (_time:1h, route) | sort count desc | limit 5; top user; ` +
+				`histogram duration; fields _time, user`},
 			"limit":        {"integer", "Lines, default 10"},
 			"context":      {"integer", "Lines of the same stream before and after each, at most 20"},
 			"oldest_first": {"boolean", "Shows how something began"},
-			"cursor":       {"string", "From a result that was cut, with the same query"},
+			"cursor":       {"string", "Continues a cut result of the same query"},
 		},
 		run: (*call).search,
 	},
 	{
 		name: "metric",
-		description: "Returns series over time, highest peak first. A search or log query is counted. In a LogQL " +
-			"metric query, [$__auto] is the time between two points.",
+		description: "Returns series over time, highest peak first. Counts the lines of a search or log query. " +
+			"In a LogQL metric query, [$__auto] is the time between two points.",
 		own: map[string]parameter{
 			"query":  queryParameter,
-			"by":     {"string", "Label or field by which lines are counted. Default: service"},
+			"by":     {"string", "Label or field to group by. Default: service"},
 			"points": {"integer", "Default 12, at most 60"},
 			"limit":  {"integer", "Series, default 10"},
 		},
@@ -109,7 +110,7 @@ var tools = []tool{
 	},
 	{
 		name:        "alerts",
-		description: "Lists the alerts that fire now, with their queries. There is no history of alerts.",
+		description: "Lists the currently firing alerts with their queries, but no history.",
 		run:         (*call).alerts,
 	},
 }

@@ -58,7 +58,7 @@ func TestOverviewWithoutLevels(t *testing.T) {
 	s := newStore(t)
 	s.add(service("cron"), 1, "unknown", "job ended")
 	lines := s.call("overview", nil)
-	require.Contains(t, lines, "unknown errors: no line has a level, and no request is recognised")
+	require.Contains(t, lines, "errors are unknown for services that have neither log levels nor access logs")
 	require.Contains(t, lines, `"cron" 1 unknown 08:00:01 08:00:01`)
 }
 
@@ -127,7 +127,7 @@ func TestMetric(t *testing.T) {
 		"lines in the 15m before 08:15:00 08:30:00 08:45:00 09:00:00:",
 		`{service_name="web"} 90 90 180 180; total 540`,
 		`{service_name="cart"} 90 90 0 0; total 180`,
-		`left out: {service_name="edge"}`,
+		`omitted: {service_name="edge"}`,
 	}, s.call("metric", args{"points": 4, "limit": 2}))
 
 	// The points end with the time range, although the querier aligns its steps.
@@ -153,7 +153,7 @@ func TestMetricWithShortWindowsMissesNoSpike(t *testing.T) {
 	lines := s.call("metric", args{"query": `sum(count_over_time({service_name="web"}[10s]))`, "points": 2})
 	require.Equal(t, []string{
 		theHour + "complete: 1 series",
-		"greatest values in the 30m before 08:30:00 09:00:00:",
+		"maximum values in the 30m before 08:30:00 09:00:00:",
 		"{} 50 -",
 	}, lines)
 	require.Contains(t, s.call("metric", args{"query": `rate({service_name="web"}[10ms])`})[0], "sampled: ")
@@ -194,16 +194,16 @@ func TestAlerts(t *testing.T) {
 	}
 	require.Equal(t, []string{
 		"2026-03-14T08:59:59Z to 2026-03-14T09:00:00Z, complete: 1 firing rule",
-		"the present state of 2 alerting rules; start and end do not apply",
+		"the current state of 2 alerting rules; start and end do not apply",
 		`"Errors": 1 alert`,
 		`  logql: (rate({app="web"}[1m]) > 1)`,
 		`  since 08:00:00, value 12: {app="web"} {line="a\nb"}`,
 	}, s.call("alerts", nil))
 
 	*group.Rules[0].Alerts = slices.Repeat([]rules.AlertStatus{alert}, 50)
-	require.Contains(t, s.call("alerts", nil)[0], "cut: 1 firing rule, long ones shortened; for more, pass the query")
+	require.Contains(t, s.call("alerts", nil)[0], "cut: 1 firing rule, long ones shortened; for more, pass a rule")
 	group.Rules[1].LastError = "too many series"
-	require.Regexp(t, "cut: .*the rule Soon fails: too many series", s.call("alerts", nil)[0])
+	require.Regexp(t, "cut: .*the rule Soon is failing: too many series", s.call("alerts", nil)[0])
 	err = errors.New("the ruler is away")
 	require.Equal(t, "error: the ruler is away", s.refused("alerts", nil))
 }
@@ -212,23 +212,23 @@ func TestEmptyResultNamesTheNearestValues(t *testing.T) {
 	testshort.Skip(t)
 	s := newShop(t)
 	for query, want := range map[string]string{
-		`service:catr`:                     `nearest values: "cart", `,
-		`{service_name=~"car"}`:            `nearest values: "cart", `,
-		`{service_name="web", env="prd"}`:  `no stream has env="prd"; nearest values: "prod"`,
-		`{enw="prod"}`:                     `no stream has the label enw; nearest labels: "env"`,
+		`service:catr`:                     `closest values: "cart", `,
+		`{service_name=~"car"}`:            `closest values: "cart", `,
+		`{service_name="web", env="prd"}`:  `no stream has env="prd"; closest values: "prod"`,
+		`{enw="prod"}`:                     `no stream has the label enw; closest labels: "env"`,
 		`user.name:bobb`:                   `did you mean: "user.name:bob"`,
 		`level:warn`:                       `Values include error, info`,
 		`{env="prod"} | took > 5`:          `took is a field, so LogQL needs the stage | json before it`,
-		`{env="prod"} | json | tok > 5`:    `no line has tok; nearest names: "took"`,
-		`{env="prod"} |= "cart" |= "gone"`: `there are lines, but none passes |= "gone"`,
+		`{env="prod"} | json | tok > 5`:    `no line has tok; closest names: "took"`,
+		`{env="prod"} |= "cart" |= "gone"`: `there are lines, but none matches |= "gone"`,
 	} {
 		for _, tool := range []string{"overview", "changed", "patterns", "search", "metric", "fields"} {
 			require.Contains(t, strings.Join(s.call(tool, args{"query": query}), "\n"), want, "%s %s", tool, query)
 		}
 	}
-	require.Contains(t, s.call("metric", args{"query": `rate({env="prd"}[5m])`})[1], `nearest values: "prod"`)
+	require.Contains(t, s.call("metric", args{"query": `rate({env="prd"}[5m])`})[1], `closest values: "prod"`)
 	require.Contains(t, s.call("fields", args{"field": "call_site"})[1], "search for its value as text")
-	require.Contains(t, s.call("fields", args{"field": "user_nam"})[1], `nearest names: "user_name"`)
+	require.Contains(t, s.call("fields", args{"field": "user_nam"})[1], `closest names: "user_name"`)
 	require.Contains(t, s.call("search", args{"query": "service:cart", "start": "10m"}),
 		"the last line before the time range is at 2026-03-14T08:29:51Z")
 	require.Contains(t, s.call("overview", args{"end": "400d"}),
@@ -247,19 +247,19 @@ func TestBadCalls(t *testing.T) {
 	f("metric", args{"query": "sum by (a) (rate(web[5m]))"}, "parse error")
 	f("search", args{"query": `{env=}`}, "parse error at line 1, col 6")
 	f("search", args{"query": `a OR`}, "expected a term")
-	f("patterns", args{"query": `rate({env="prod"}[$__auto])`}, "pass it to the tool metric")
+	f("patterns", args{"query": `rate({env="prod"}[$__auto])`}, "use the metric tool")
 	f("metric", args{"query": `rate({env="prod"}[1m])`, "by": "env"}, "sum by")
 	f("metric", args{"query": `rate({env="prod"}[0s])`}, "error: ")
-	f("search", args{"q": "a"}, `search has no argument "q"; it has context, cursor, end, limit,`)
+	f("search", args{"q": "a"}, `search has no argument "q"; valid arguments: context, cursor, end, limit,`)
 	f("search", args{"limit": 0}, "limit must be a number of at least 1")
 	f("search", args{"limit": "NaN"}, "limit must be a number")
-	f("search", args{"query": []string{"a"}}, "query must be of the type string")
+	f("search", args{"query": []string{"a"}}, "query must be of type string")
 	f("search", args{"oldest_first": "yes"}, "true or false")
 	f("search", args{"max_bytes": 10}, "at least 500")
-	f("search", args{"start": "noon"}, "write a time such as 2026-03-14T09:00:00Z")
-	f("search", args{"end": "9999-01-01"}, "write a time")
-	f("search", args{"start": "1m", "end": "2m"}, "start is 2026-03-14T08:59:00Z, which is not before end, ")
-	f("changed", args{"other_start": "1m", "other_end": "2m"}, "which is not before other_end")
+	f("search", args{"start": "noon"}, "use a time such as 2026-03-14T09:00:00Z")
+	f("search", args{"end": "9999-01-01"}, "use a time")
+	f("search", args{"start": "1m", "end": "2m"}, "start (2026-03-14T08:59:00Z) must be before end (")
+	f("changed", args{"other_start": "1m", "other_end": "2m"}, "must be before other_end")
 	text, failed := s.try("search", []int{1})
 	require.True(t, failed, text)
 }

@@ -77,7 +77,7 @@ func (c *call) variantsOf(
 	}
 	if plan.Sampled {
 		c.out.sampled = cmp.Or(c.out.sampled,
-			"the errors within large patterns are estimates, and a shorter range also finds rare ones")
+			"error counts within large patterns are estimates (shorten the range to find rare errors)")
 	}
 
 	set, messages := variantSet{byKey: map[string]*variant{}}, miner.New(miner.DefaultConfig())

@@ -25,8 +25,8 @@ func changedCommand() *cli.Command {
 	var limit int
 	return &cli.Command{
 		Name: "changed", Args: "[TERM...]", Summary: "show what changed in a time range, compared with the range before",
-		Help: `Compares the time range (-since, -from, -to) with the preceding range of the same length: the volume of each
-service, message patterns, the values of labels and fields, and the distributions of numbers.
+		Help: `Compares the time range (-since, -from, -to) with the preceding range of the same length: the volume of
+each service, message patterns, the values of labels and fields, and the distributions of numbers.
 
 The services that changed most come first, each with its errors first. The order is only a hint: the cause may be
 further down, or not in the logs at all. -limit drops harmless differences before errors. If a service had the same
