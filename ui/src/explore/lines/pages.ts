@@ -50,7 +50,7 @@ export async function* allPages(load: Load, whole: Span, allowed: number) {
     }
     const last = entries[entries.length - 1].ts;
     if (entries[0].ts === last) {
-      const warning = `At least ${limit} lines share one timestamp, and a query cannot return more. Some may be missing: add a filter to see them.`;
+      const warning = `At least ${limit} lines share one timestamp, and a query cannot return more, so some may be missing: add a filter to see them.`;
       yield { entries, warnings: [...warnings, warning] };
       span = beyond(span, last);
     } else {
