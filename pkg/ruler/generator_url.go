@@ -51,8 +51,9 @@ type pane struct {
 		From string `json:"from"`
 		To   string `json:"to"`
 	} `json:"range"`
-	// Lines and Tenant are not Grafana's. The store reads them if ruler.external_url is its own address.
+	// Lines, Group and Tenant are not Grafana's. The store reads them if ruler.external_url is its own address.
 	Lines  string `json:"lines,omitempty"`
+	Group  string `json:"group,omitempty"`
 	Tenant string `json:"tenant,omitempty"`
 }
 
@@ -66,6 +67,7 @@ type paneQuery struct {
 func newPane(tenant string, link rules.Link) *pane {
 	millis := func(t time.Time) string { return strconv.FormatInt(t.UnixMilli(), 10) }
 	p := &pane{Queries: []paneQuery{{RefID: "A", Expr: link.Expr, QueryType: "range"}}, Lines: link.Lines, Tenant: tenant}
+	p.Group = link.Group
 	p.Range.From, p.Range.To = millis(link.From), millis(link.To)
 	return p
 }
@@ -74,7 +76,9 @@ func newPane(tenant string, link rules.Link) *pane {
 func (p *pane) page() string {
 	link := explorePage + "?q=" + url.QueryEscape(cmp.Or(p.Lines, p.Queries[0].Expr))
 	// With as=search, the page shows the LogQL of a search as it was typed.
-	for _, param := range [][2]string{{"from", p.Range.From}, {"to", p.Range.To}, {"tenant", p.Tenant}, {"as", "search"}} {
+	for _, param := range [][2]string{
+		{"from", p.Range.From}, {"to", p.Range.To}, {"tenant", p.Tenant}, {"group", p.Group}, {"as", "search"},
+	} {
 		if param[1] != "" {
 			link += "&" + param[0] + "=" + url.QueryEscape(param[1])
 		}

@@ -28,6 +28,8 @@ type lineSource struct {
 	window, offset time.Duration
 	// unwraps is true if values of the lines are aggregated, and not the lines themselves.
 	unwraps bool
+	// crossed, unless it is nil, keeps the lines whose own value is beyond the threshold of the rule.
+	crossed syntax.Stage
 }
 
 // sourceOf returns the source of the lines that the selected series of a range aggregation have counted.
@@ -56,15 +58,10 @@ func sourceOf(agg *syntax.RangeAggregation, sel selection) (lineSource, error) {
 // conversionFilter returns a filter that treats a line as unwrap does. It drops a line without the label, and sets an
 // error if the value cannot be converted. Only the kind of that error differs.
 func conversionFilter(u *syntax.Unwrap) syntax.LabelFilter {
-	zero := syntax.NumberFilter{Name: u.Label, Op: syntax.CompareEqual, Text: "0"}
-	switch u.Conversion {
-	case syntax.ConversionHash:
+	if u.Conversion == syntax.ConversionHash {
 		return &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, u.Label, "")}
-	case "bytes":
-		zero.Conversion, zero.Text = "bytes", "0B"
-	case "duration", "duration_seconds":
-		zero.Conversion, zero.Text = "duration", "0s"
 	}
+	zero := numberFilter(u)
 	other := zero
 	other.Op = syntax.CompareNotEqual
 	converts := &syntax.OrFilter{Left: &other, Right: &zero}
@@ -72,6 +69,18 @@ func conversionFilter(u *syntax.Unwrap) syntax.LabelFilter {
 		return &syntax.OrFilter{Left: equals(u.Label, ""), Right: converts}
 	}
 	return converts
+}
+
+// numberFilter returns the filter for the lines whose unwrapped value is 0.
+func numberFilter(u *syntax.Unwrap) syntax.NumberFilter {
+	zero := syntax.NumberFilter{Name: u.Label, Op: syntax.CompareEqual, Text: "0"}
+	switch u.Conversion {
+	case "bytes":
+		zero.Conversion, zero.Text = "bytes", "0B"
+	case "duration", "duration_seconds":
+		zero.Conversion, zero.Text = "duration", "0s"
+	}
+	return zero
 }
 
 // namesError reports whether a filter asks more about the error of a line than whether there is one.
@@ -113,6 +122,9 @@ func (s *lineSource) seriesLabels(line labels.Labels) labels.Labels {
 // filtered returns the log query for the lines that agree with one of the keys in the named labels.
 func (s *lineSource) filtered(names []string) *syntax.LogQuery {
 	q := &syntax.LogQuery{Matchers: slices.Clone(s.query.Matchers), Stages: slices.Clone(s.query.Stages)}
+	if s.crossed != nil {
+		q.Stages = append(q.Stages, s.crossed)
+	}
 	keepsStreamLabels := !slices.ContainsFunc(q.Stages, rewritesLabels)
 	keys := s.selected.sortedKeys()
 	var varying []string

@@ -20,6 +20,8 @@ import (
 type derivation struct {
 	// evaluate returns the series of an expression at the time of the sample.
 	evaluate func(syntax.SampleExpr) ([]labels.Labels, error)
+	// crossed is the threshold that the selected series of the current node have crossed.
+	crossed bound
 }
 
 // sources returns the sources of the lines that the selected series of an expression have counted.
@@ -27,6 +29,7 @@ func (d derivation) sources(expr syntax.Expr, sel selection) ([]lineSource, erro
 	if len(sel.keys) == 0 || !countsLines(expr) {
 		return nil, nil
 	}
+	d.crossed = d.crossed.below(expr)
 	switch e := expr.(type) {
 	case *syntax.RangeAggregation:
 		return d.rangeSources(e, sel)
@@ -86,6 +89,7 @@ func (d derivation) rangeSources(e *syntax.RangeAggregation, sel selection) (_ [
 		}
 	}
 	source, err := sourceOf(e, sel)
+	source.crossed = d.crossed.filter(e.Unwrap)
 	return []lineSource{source}, err
 }
 

@@ -112,6 +112,10 @@ func (f *lineFinder) newest(ctx context.Context, sources []lineSource, at time.T
 	var lines []Line
 	for i := range sources {
 		found, err := f.read(ctx, &sources[i], at, limit)
+		if err == nil && len(found) == 0 && sources[i].crossed != nil { // Rounding alone has crossed the threshold.
+			sources[i].crossed = nil
+			found, err = f.read(ctx, &sources[i], at, limit)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -43,7 +43,7 @@ func TestLinesAgainstPlain(t *testing.T) {
 			if res.Failed > 0 || strings.Contains(log, errLookups.Error()) {
 				continue
 			}
-			want := texts{}
+			want, got := texts{}, annotationsByLabels(res)
 			for _, s := range samples {
 				var times []int64
 				for _, e := range s.Counted {
@@ -52,13 +52,17 @@ func TestLinesAgainstPlain(t *testing.T) {
 				slices.Sort(times)
 				slices.Reverse(times)
 				times = slices.Compact(times)
+				if quoted := got[s.Labels.String()]; quoted != "" && comparesValuesOfLines(expr) {
+					// TestLinesBeyondTheThreshold checks which of the counted lines are skipped.
+					times = slices.DeleteFunc(times, func(ts int64) bool { return !strings.Contains(quoted, fmt.Sprint(ts)) })
+				}
 				want[s.Labels.String()] = ""
 				for _, ts := range times[:min(limit, len(times))] {
 					want[s.Labels.String()] += fmt.Sprint(ts, " ")
 					compared++
 				}
 			}
-			require.Equal(t, want, annotationsByLabels(res), "PLAIN_SEED=%d %s\n%s", seed, text, log)
+			require.Equal(t, want, got, "PLAIN_SEED=%d %s\n%s", seed, text, log)
 		}
 	}
 	t.Log(compared, "lines compared")
@@ -66,4 +70,18 @@ func TestLinesAgainstPlain(t *testing.T) {
 		return // A few rounds need not reach what is counted.
 	}
 	require.Positive(t, compared)
+}
+
+// comparesValuesOfLines reports whether a threshold applies to an average, a quantile or an extreme.
+func comparesValuesOfLines(expr syntax.Expr) (found bool) {
+	syntax.Walk(expr, func(e syntax.Expr) {
+		if (bound{}).below(e).op == "" {
+			return
+		}
+		syntax.Walk(e, func(e syntax.Expr) {
+			r, ok := e.(*syntax.RangeAggregation)
+			found = found || (ok && slices.Contains(withinSamples, r.Op))
+		})
+	})
+	return found
 }

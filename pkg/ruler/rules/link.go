@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -21,6 +22,8 @@ const (
 type Link struct {
 	// Expr is the expression of the rule.
 	Expr string `json:"expr"`
+	// Group has the labels of the alert's series, as in {route="/pay"}. It is empty if Lines is set.
+	Group string `json:"group,omitempty"`
 	// Lines is the log query for the lines that the alert has counted. It is empty if the chart of Expr says more, as
 	// for a latency or for absent lines.
 	Lines string    `json:"lines,omitempty"`
@@ -38,12 +41,16 @@ func (st *ruleState) link(a *Alert, now time.Time, offset time.Duration) Link {
 
 	link := Link{Expr: st.rule.Expr}
 	if source, ok := countedSource(st.expr, a.Series); ok {
-		source.selected.sortedKeys()[0].Range(func(l labels.Label) {
-			source.query.Stages = append(source.query.Stages, &syntax.LabelFilterStage{Filter: equals(l.Name, l.Value)})
-		})
+		// A label that the alert lacks must be empty in its lines, too.
+		key := source.selected.sortedKeys()[0]
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(source.labelNames()))) {
+			source.query.Stages = append(source.query.Stages, &syntax.LabelFilterStage{Filter: equals(name, key.Get(name))})
+		}
 		link.Lines = source.query.String()
 		span += source.window
 		offset += source.offset
+	} else {
+		link.Group = a.Series.String()
 	}
 	link.To = to.Add(-offset)
 	link.From = link.To.Add(-span)

@@ -11,16 +11,19 @@ func TestLinkLeadsToCountedLines(t *testing.T) {
 	const errs = `{env="prod"} |= "error"`
 	const byApp = `sum by (app) (rate(` + errs + `[1h]))`
 	for name, c := range map[string]struct{ expr, lines string }{
-		"a union":      {byApp + ` or ` + byApp, ""},
-		"one series":   {byApp + ` > 0`, errs + ` | app="web"`},
-		"a ratio":      {byApp + ` / sum by (app) (rate({env="prod"}[1h])) > 0.1`, errs + ` | app="web"`},
-		"a latency":    {`max_over_time({env="prod"} | logfmt | unwrap took [1h]) by (app) > 1`, ""},
-		"absent lines": {`absent_over_time({app="web"}[1h])`, ""},
+		"a union":        {byApp + ` or ` + byApp, ""},
+		"one series":     {byApp + ` > 0`, errs + ` | app="web"`},
+		"a ratio":        {byApp + ` / sum by (app) (rate({env="prod"}[1h])) > 0.1`, errs + ` | app="web"`},
+		"an empty group": {`sum by (app, user) (rate(` + errs + `[1h]))`, errs + ` | app="web" | user=""`},
+		"a latency":      {`max_over_time({env="prod"} | logfmt | unwrap took [1h]) by (app) > 1`, ""},
+		"absent lines":   {`absent_over_time({app="web"}[1h])`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, ruleWith(c.expr, "x"))
 			b.set(web(1))
-			require.Equal(t, c.lines, b.at(0).Alerts[0].Lines)
+			link := b.at(0).Alerts[0].Link
+			require.Equal(t, c.lines, link.Lines)
+			require.Equal(t, c.lines == "", link.Group == `{app="web"}`)
 		})
 	}
 }
