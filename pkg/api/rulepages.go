@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -27,6 +28,8 @@ type groupPaging struct {
 type groupPage struct {
 	Groups    []rules.GroupStatus `json:"groups"`
 	NextToken string              `json:"groupNextToken,omitempty"`
+	// Meanings is not in Prometheus' API. It is set on request, and keyed by the queries of the rules.
+	Meanings map[string]*search.Meaning `json:"meanings,omitempty"`
 }
 
 func parseGroupPaging(form url.Values) (groupPaging, error) {

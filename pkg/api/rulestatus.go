@@ -62,6 +62,9 @@ func (a *API) ruleStatus(w http.ResponseWriter, r *http.Request) error {
 		return statusFailure(w, r, err)
 	}
 	page := paging.page(want.apply(groups))
+	if r.Form.Get("meanings") == "true" {
+		page.explain()
+	}
 	return writeJSON(w, http.StatusOK, envelope{Status: "success", Data: page, Warnings: warnings})
 }
 

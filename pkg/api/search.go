@@ -31,19 +31,27 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	onlyNotes := r.Form.Get("lookups") == "only"
 	advice := q.NewAdvice()
 	var description *search.Description
+	var panel []search.Column
 	if !onlyNotes && (q.HasSubsearch() || q.Pipes().Written != nil) {
 		err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
 			if q, err = q.Resolve(ctx, a.deps.Querier, interval, advice); err != nil {
 				return err
 			}
 			description, err = q.Describe(ctx, a.deps.Querier, interval, advice)
-			return err
+			if err == nil && r.Form.Get("panel") == "true" {
+				panel, err = q.Panel(ctx, a.deps.Querier, interval)
+			}
+			return refusedAsBadRequest(err)
 		})
 		if err != nil {
 			return err
 		}
 	}
-	out := q.Translation(advice)
+	out := struct {
+		search.Translation
+		Panel    []search.Column `json:"panel,omitempty"`
+		Warnings []string        `json:"warnings,omitempty"`
+	}{Translation: q.Translation(advice), Panel: panel}
 	out.Description = description
 	if r.Form.Get("lookups") == "false" {
 		return writeJSON(w, http.StatusOK, out)
@@ -57,9 +65,7 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	out.Notes = append(out.Notes, warnings.List()...)
-	return writeJSON(w, http.StatusOK, struct {
-		search.Translation
-		Warnings []string `json:"warnings,omitempty"`
-	}{out, warnings.List()})
+	out.Warnings = warnings.List()
+	out.Notes = append(out.Notes, out.Warnings...)
+	return writeJSON(w, http.StatusOK, out)
 }

@@ -1,19 +1,23 @@
 package logcli
 
 import (
+	"context"
 	"flag"
 
+	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 func searchCommand() *cli.Command {
 	q := &query{}
+	var rule string
 	return &cli.Command{
 		Name:    "search",
 		Args:    "[TERM...]",
 		Summary: "search logs by words and fields, as on the web page",
 		Help: `Writes the lines that match all terms, and without a term the lines of all services. The store
-translates the search into LogQL, which goes to the standard error with notes on the terms that match nothing. The flags
+translates the search into LogQL, which is printed to standard error with notes on terms that match nothing. The flags
 are those of query. Put the search in single quotes, so that the shell leaves it alone, and after -- if
 it begins with a minus.
 
@@ -24,18 +28,54 @@ it begins with a minus.
   logstore search 'service:proxy request_id:in(service:api level>=error | fields req.id)'
 
 The pipes stats, top and histogram make a table, and where, sort and limit work on its rows. A terminal and
--output=table show rounded figures with units. -json, -output=csv and -output=raw have all digits. -limit cuts
+-output=table show rounded values with units. -json, -output=csv and -output=raw keep all digits. -limit cuts
 a table only if it is given.
 
   logstore search 'service:api | stats count() as n, share(level>=error) as failed by customer | where n>=100'
   logstore search 'service:proxy | histogram duration'
   logstore search 'service:proxy | sort duration desc | limit 5'
 
+-rule prints a rule file instead. Its alert fires for each row that the "where" condition keeps, and its window is as
+long as the time range.
+
+  logstore search -rule=SlowRoute -since=5m 'service:proxy | stats p95(duration) as slow by route | where slow>1s'
+
 ` + connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			q.register(set)
 			q.asSearch = true
+			set.StringVar(&rule, "rule", "", "print the search as an alerting rule with this `NAME`, in YAML")
 		},
-		Run: q.over(q.do),
+		Run: q.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, a []string) error {
+			if rule != "" {
+				return q.printRule(ctx, io, cl, rule, a)
+			}
+			return q.do(ctx, io, cl, span, a)
+		}),
 	}
+}
+
+// printRule writes a file with the rule of a search.
+func (q *query) printRule(ctx context.Context, io *cli.IO, cl *client.Client, name string, args []string) error {
+	if q.tail || q.stdin || q.givenLimit() != 0 {
+		return cli.Usagef("-rule cannot be combined with -follow, -stdin or -limit")
+	}
+	text, err := queryText(io, args...)
+	if err != nil {
+		return err
+	}
+	m, err := cl.RuleOf(ctx, text, q.span)
+	if err != nil {
+		return err
+	}
+	rule := rules.Rule{Alert: name, Expr: m.Expr, Annotations: map[string]string{
+		"summary": name + m.Summary,
+		"lines":   "{{ range lines 3 }}{{ . }}\n{{ end }}",
+	}}
+	file, err := rules.Marshal(map[string][]rules.Group{"groups": {{Name: name, Rules: []rules.Rule{rule}}}})
+	if err != nil {
+		return err
+	}
+	_, err = io.Out.Write(file)
+	return err
 }

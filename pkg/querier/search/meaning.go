@@ -1,0 +1,130 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"logstore/pkg/logql/syntax"
+)
+
+// Meaning says what a metric query or the expression of a rule means, so that no client has to interpret LogQL.
+type Meaning struct {
+	Expr string `json:"expr"`
+	// Measure describes the values of Expr.
+	Measure
+	// Form is what a user would enter to get Expr as a rule.
+	Form RuleForm `json:"form"`
+	// Watched has the values to draw. The rule fires where "value Op Limit" holds, and without Op for any value.
+	Watched string  `json:"watched"`
+	Op      string  `json:"op"`
+	Limit   float64 `json:"limit"`
+	// Quantity says what the values are, as in "lines in 5m". Condition reads like "above 3 lines in 5m".
+	Quantity  string `json:"quantity"`
+	Condition string `json:"condition"`
+	// Summary is a template for the notification. It follows the name of the rule.
+	Summary string `json:"summary"`
+}
+
+// MeaningOf explains a metric query. Unless group is empty, it has the labels of one series, as in {route="/pay"}, and
+// Watched is limited to that series.
+func MeaningOf(text, group string) (*Meaning, error) {
+	parsed, err := syntax.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	expr, ok := parsed.(syntax.SampleExpr)
+	if !ok {
+		return nil, refusal("expected a metric query, but this is a log query")
+	}
+	m := &Meaning{Expr: text, Measure: MeasureOf(expr), Form: formOf(expr, text)}
+	if m.Unit == UnitTimestamp {
+		m.Unit = "" // A chart has no axis for dates.
+	}
+	var watched syntax.SampleExpr
+	watched, m.Op, m.Limit = conditionOf(expr)
+	if r, ok := expr.(*syntax.RangeAggregation); ok && m.Form.When == whenNone {
+		// The rule's value is 1 where there are no lines, which a chart would show as their number.
+		watched, m.Op, m.Limit, group = binary(counting(r.Query, r.Range), "or", vectorOf(0)), "<", 1, ""
+	}
+	m.putInWords(MeasureOf(withoutZeros(chain(watched, "and")[0])).Counts)
+
+	if group != "" && !syntax.IsScalar(watched) {
+		matchers, err := syntax.ParseMatchers(group)
+		if err != nil {
+			return nil, err
+		}
+		series := vectorOf(1)
+		for _, l := range matchers {
+			value := strings.ReplaceAll(l.Value, "$", "$$")
+			series = &syntax.LabelReplace{Expr: series, Dst: l.Name, Replacement: value, Src: l.Name}
+		}
+		watched = binary(watched, "and", series)
+	}
+	m.Watched = spelled(watched)
+	return m, nil
+}
+
+// relations has the words for each comparison, and for its opposite.
+var relations = map[string][2]string{
+	">": {"above", "at most"}, ">=": {"at least", "less than"}, "==": {"exactly", "anything but"},
+	"<": {"below", "at least"}, "<=": {"at most", "more than"}, "!=": {"not", "exactly"},
+}
+
+// unitTexts has the name of each unit, and the template for an alert's value.
+var unitTexts = map[string][2]string{
+	unitSeconds:    {"seconds", "{{ humanizeDuration $value }}"},
+	"milliseconds": {"ms", `{{ printf "%.1f" $value }} ms`},
+	"microseconds": {"µs", `{{ printf "%.1f" $value }} µs`},
+	"nanoseconds":  {"ns", `{{ printf "%.1f" $value }} ns`},
+	unitPercent:    {"%", `{{ printf "%.3g" $value }} %`},
+	UnitBytes:      {"bytes", "{{ humanize $value }}B"},
+	unitBytesRate:  {"bytes/s", "{{ humanize $value }}B/s"},
+	unitRate:       {"per second"},
+}
+
+// putInWords sets the texts. counts says whether the compared value adds up lines.
+func (m *Meaning) putInWords(counts bool) {
+	unit, value := unitTexts[m.Unit][0], cmp.Or(unitTexts[m.Unit][1], `{{ printf "%.7g" $value }}`)
+	window := " over " + m.Form.Window
+	switch {
+	case counts && m.Unit == "":
+		unit, value, window = "lines", "{{ $value }}", " in "+m.Form.Window
+	case counts && m.Unit == UnitBytes:
+		window = " in " + m.Form.Window
+	case counts && m.Unit == unitRate:
+		unit = "lines/s"
+	}
+	if m.Form.Window == "" {
+		window = ""
+	}
+	m.Quantity = strings.TrimSpace(unit + window)
+	limit := strings.TrimSpace(decimal(m.Limit) + " " + unit)
+	if limit == "1 lines" {
+		limit = "1 line"
+	} else if timeUnits[m.Unit] != 0 || m.Unit == UnitBytes {
+		limit = quantityText(m.Limit, m.Unit)
+	}
+
+	finding := "the value is " + value
+	switch {
+	case m.Form.When == whenNone:
+		m.Condition = "no lines" + window
+		finding = m.Condition
+	case m.Form.When == whenSilent:
+		m.Condition, finding = "silent for over "+m.Form.Threshold, "last logged "+value+" ago"
+	case m.Op != "":
+		m.Condition = relations[m.Op][0] + " " + limit + window
+		expected := strings.Replace(relations[m.Op][1]+" "+limit, "at most 0 lines", "no lines", 1)
+		finding = "expected " + expected + window + ", found " + value
+	case m.Form.When == WhenWhere:
+		m.Condition = "any row" + window
+	}
+	if m.Form.MinLines > 1 {
+		m.Condition += fmt.Sprintf(" of %d+ lines", m.Form.MinLines)
+	}
+	for _, label := range m.Groups {
+		m.Summary = cmp.Or(m.Summary, " in") + fmt.Sprintf(` {{ or $labels.%s "(none)" }}`, label)
+	}
+	m.Summary += ": " + finding
+}

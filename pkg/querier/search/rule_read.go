@@ -1,0 +1,281 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// This file reads a rule back as the form that it came from. It proposes forms, the simplest first, and accepts one
+// only if ruleOf turns it into the same expression. So a wrong proposal does no harm: the rule then opens as LogQL.
+
+// conditionOf takes a comparison with a number apart. Any other expression is its own value, and has no operator.
+func conditionOf(expr syntax.SampleExpr) (value syntax.SampleExpr, op string, limit float64) {
+	if e, ok := expr.(*syntax.BinaryExpr); ok && syntax.IsComparison(e.Op) && !e.ReturnBool {
+		if number, ok := e.Right.(*syntax.Literal); ok && !math.IsNaN(number.Value) && !math.IsInf(number.Value, 0) {
+			return e.Left, e.Op, number.Value
+		}
+	}
+	return expr, "", 0
+}
+
+// formOf returns the form of an expression, which was parsed from a text.
+func formOf(expr syntax.SampleExpr, text string) RuleForm {
+	value, op, limit := conditionOf(expr)
+	when := cmp.Or(map[string]string{">": whenAbove, "<": whenBelow}[op], whenAny)
+	numbers, printed := readingsIn(expr), expr.String()
+	forms := searchesOf(expr, when)
+	if when != whenAny {
+		metric := withoutZeros(value)
+		for _, e := range []syntax.SampleExpr{metric, value} {
+			query := spelled(e, strings.TrimSpace(text[:max(0, strings.LastIndex(text, op))]))
+			forms = append(forms, RuleForm{Query: query, When: when, Threshold: decimal(limit), By: summedBy(e)})
+		}
+	}
+	for _, f := range forms {
+		f.Window = windowOf(expr)
+		if again, err := ruleOf(&f, numbers); err == nil && again.String() == printed {
+			return f
+		}
+	}
+	return RuleForm{Query: strings.TrimSpace(text), When: whenAny, Window: windowOf(expr)}
+}
+
+// searchesOf proposes the forms that have a search or a log query.
+func searchesOf(expr syntax.SampleExpr, when string) (forms []RuleForm) {
+	ranges := rangesIn(expr)
+	if ranges == nil || windowOf(expr) == "" {
+		return nil
+	}
+	value, op, limit := conditionOf(expr)
+	tests := chain(value, "and")
+	groups := MeasureOf(value).Groups
+	plain := RuleForm{When: when, Threshold: thresholdText(tests[0], limit)}
+	if ranges[0].Properties().Absence {
+		plain = RuleForm{When: whenNone}
+	} else if now, _ := operands(value, "-"); now != nil {
+		plain = RuleForm{When: whenSilent, Threshold: durationText(time.Duration(limit * float64(time.Second)))}
+	}
+
+	t := readTable(ranges, groups)
+	if len(ranges) == 1 && t.by == nil && (when != whenBelow || len(groups) == 0) {
+		f := plain
+		if f.When != whenBelow && f.When != whenNone {
+			f.By = append([]string{}, groups...)
+		}
+		if ranges[0].Query.Stages != nil || t.head == "*" {
+			f.Query = t.head
+			forms = append(forms, f)
+		}
+		f.Query = ranges[0].Query.String()
+		forms = append(forms, f)
+	}
+	if len(tests) == 2 {
+		_, _, least := conditionOf(tests[1])
+		plain.MinLines = int(least)
+	}
+	plain.Query = t.search(t.column(tests[0]))
+	if op != "" {
+		tests = append(tests[1:], binary(tests[0], op, literal(limit)))
+	}
+	return append(forms, plain, RuleForm{Query: t.searchWhere(tests), When: WhenWhere})
+}
+
+// chain returns the operands of a op b op c.
+func chain(expr syntax.SampleExpr, op string) []syntax.SampleExpr {
+	if left, right := operands(expr, op); left != nil {
+		return append(chain(left, op), right)
+	}
+	return []syntax.SampleExpr{expr}
+}
+
+// withoutZeros undoes tableQueries.withZeros.
+func withoutZeros(expr syntax.SampleExpr) syntax.SampleExpr {
+	count, zeros := operands(expr, "or")
+	if factor, _ := operands(zeros, "*"); isNumber(factor, 0) || (count != nil && zeros.String() == vectorOf(0).String()) {
+		return count
+	}
+	return expr
+}
+
+// thresholdText writes a threshold as it was typed: the value is rounded if it had the unit of a time or a size.
+func thresholdText(value syntax.SampleExpr, limit float64) string {
+	if _, rounded := value.(*syntax.Call); rounded || MeasureOf(value).Unit == unitPercent {
+		return quantityText(limit, MeasureOf(value).Unit)
+	}
+	return decimal(limit)
+}
+
+func quantityText(v float64, unit string) string {
+	switch nanos := math.Round(v * float64(timeUnits[unit])); {
+	case timeUnits[unit] != 0 && math.Abs(nanos) < math.MaxInt64:
+		return time.Duration(nanos).String()
+	case unit == UnitBytes:
+		prefixes := []string{"", "k", "M", "G", "T"}
+		for ; v != 0 && math.Mod(v, 1000) == 0 && len(prefixes) > 1; prefixes = prefixes[1:] {
+			v /= 1000
+		}
+		return decimal(v) + prefixes[0] + "B"
+	case unit == unitPercent:
+		return decimal(v) + "%"
+	}
+	return decimal(v)
+}
+
+// withoutField undoes withField, and returns the first of its stages and the name of the field.
+func withoutField(lines *syntax.LogQuery, label string) (_ *syntax.LogQuery, first *syntax.Extract, field string) {
+	stages := lines.Stages
+	for ; len(stages) > 0; stages = stages[:len(stages)-1] {
+		x, ok := stages[len(stages)-1].(*syntax.Extract)
+		if !ok || x.Label != label {
+			break
+		}
+		first, field = x, cmp.Or(field, x.Name)
+	}
+	return &syntax.LogQuery{Matchers: lines.Matchers, Stages: stages}, first, field
+}
+
+// readingsIn returns how an expression, which may be nil, reads its numbers.
+func readingsIn(expr syntax.Expr) readings {
+	out := readings{byLines: map[[2]string]reading{}}
+	for _, r := range rangesIn(expr) {
+		if r.Unwrap == nil {
+			continue
+		}
+		if lines, x, field := withoutField(r.Query, r.Unwrap.Label); x != nil && x.Convert == syntax.ToNumber {
+			bare := isDuration(field) && x.In == 0
+			out.byLines[[2]string{lines.String(), field}] = reading{unitOfName(r.Unwrap.Label), bare}
+		}
+	}
+	return out
+}
+
+// tableText has the parts of a search with stats, as they are written.
+type tableText struct {
+	// head selects the lines that all aggregations have in common, and own has the further terms of each.
+	head string
+	own  map[*syntax.RangeAggregation][]string
+	by   []string
+}
+
+func readTable(ranges []*syntax.RangeAggregation, groups []string) *tableText {
+	t := &tableText{own: map[*syntax.RangeAggregation][]string{}}
+	matchers, terms := make([][]string, len(ranges)), make([][]string, len(ranges))
+	var lines *syntax.LogQuery
+	for i, r := range ranges {
+		lines, t.by = r.Query, nil
+		if r.Unwrap != nil {
+			lines, _, _ = withoutField(lines, r.Unwrap.Label)
+		}
+		for _, label := range slices.Backward(groups) {
+			if rest, x, field := withoutField(lines, label); x != nil {
+				lines, t.by = rest, slices.Insert(t.by, 0, fieldText(field))
+			}
+		}
+		for _, m := range lines.Matchers {
+			if !syntax.IsAllStreams(m) {
+				matchers[i] = append(matchers[i], m.String())
+			}
+		}
+		if n := len(lines.Stages); n > 0 {
+			if s, ok := lines.Stages[n-1].(*syntax.Search); ok {
+				terms[i] = typed(s.Search, s.Nodes)
+			}
+		}
+	}
+
+	selector, common := commonPrefix(matchers), commonPrefix(terms)
+	for i, r := range ranges {
+		t.own[r] = slices.Concat(matchers[i][len(selector):], terms[i][len(common):])
+	}
+	if len(selector) > 0 {
+		common = slices.Concat([]string{"{" + strings.Join(selector, ", ") + "}"}, common)
+	}
+	t.head = cmp.Or(strings.Join(common, " "), "*")
+	return t
+}
+
+func commonPrefix(lists [][]string) []string {
+	prefix := lists[0]
+	for _, list := range lists {
+		n := 0
+		for n < min(len(prefix), len(list)) && prefix[n] == list[n] {
+			n++
+		}
+		prefix = prefix[:n]
+	}
+	return prefix
+}
+
+// fieldText returns the name of a field in a pipe, with quotes if it needs them.
+func fieldText(name string) string {
+	s, problem := searchexpr.ParsePiped("* | stats count() by "+name, 0)
+	if problem == nil && slices.Equal(s.Pipes.By, []string{name}) {
+		return name
+	}
+	return searchexpr.Phrase(name)
+}
+
+// column returns the column whose values an expression has.
+func (t *tableText) column(value syntax.SampleExpr) string {
+	ranges := rangesIn(value)
+	if ranges == nil {
+		return ""
+	}
+	r, field := ranges[0], ""
+	condition := strings.Join(t.own[r], " ")
+	if part, _ := shareIn(value); part != nil {
+		return "share(" + cmp.Or(condition, "*") + ")"
+	}
+	if r.Unwrap != nil && !r.Unwrap.IsTimestamp() {
+		name, _ := unwrapped(r)
+		field = fieldText(name)
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%s(%s) if (%s)", functionOf(r), field, condition), " if ()")
+}
+
+func (t *tableText) search(columns ...string) string {
+	text := fmt.Sprintf("%s | stats %s by %s", t.head, strings.Join(columns, ", "), strings.Join(t.by, ", "))
+	return strings.TrimSuffix(text, " by ")
+}
+
+// searchWhere returns the search whose rows pass some tests. Its columns are named after their functions.
+func (t *tableText) searchWhere(tests []syntax.SampleExpr) string {
+	var columns []string
+	names, taken := map[string]string{}, slices.Clone(t.by)
+	pipes, extends := "", false
+	for _, test := range tests {
+		var either []string
+		for _, comparison := range chain(test, "or") {
+			value, op, limit := conditionOf(comparison)
+			if _, equal := operands(comparison, "unless"); equal != nil {
+				value, _, limit = conditionOf(equal)
+				op = "!="
+			}
+			column := t.column(value)
+			if len(columns) > searchexpr.MaxColumns {
+				return ""
+			}
+			if names[column] == "" {
+				function, _, _ := strings.Cut(column, "(")
+				name := function
+				for n := 2; slices.Contains(taken, name); n++ {
+					name = fmt.Sprint(function, "_", n)
+				}
+				names[column], taken, columns = name, append(taken, name), append(columns, column+" as "+name)
+			}
+			either = append(either, names[column]+op+thresholdText(value, limit))
+		}
+		if !extends || len(either) > 1 {
+			pipes += " | where"
+		}
+		pipes, extends = pipes+" "+strings.Join(either, " OR "), len(either) == 1
+	}
+	return t.search(columns...) + pipes
+}

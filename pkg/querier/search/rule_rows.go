@@ -1,0 +1,272 @@
+package search
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/internal/truncate"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// This file writes LogQL that has a series for exactly the rows that the pipes of a table keep. It mirrors rows.go.
+// A table differs from the queries of its columns in three ways: it has 0 where a count has no series, a missing cell
+// passes != and nothing else, and without groups it has a row even if there are no lines.
+
+// readings say how the columns of a table read their numbers.
+type readings struct {
+	// byLines is keyed by the lines of a column and its field.
+	byLines map[[2]string]reading
+	// replacesBare is set if the threshold was chosen for the bare durations of another search.
+	replacesBare bool
+}
+
+type reading struct {
+	unit string
+	// bare is set for the durations of a stored rule that takes them as they are written.
+	bare bool
+}
+
+// readings returns the units of the newest lines. A column of a stored rule keeps its reading while it has the same
+// lines, because the threshold was chosen for it, and there may be no recent lines.
+func (q *Query) readings(ctx context.Context, s Querier, interval model.Interval, stored string) (readings, error) {
+	old, _ := syntax.Parse(stored)
+	out := readingsIn(old)
+	if q.Pipes().Columns == nil {
+		return out, nil
+	}
+	d, err := q.Describe(ctx, s, interval, q.NewAdvice())
+	if err != nil {
+		return out, err
+	}
+	hadBare := false
+	for _, r := range out.byLines {
+		hadBare = hadBare || r.bare
+	}
+	p := q.outer()
+	_, figures, err := q.figuresOf(&p, time.Minute)
+	for i := range len(figures) - 1 {
+		key := [2]string{figures[i].lines.String(), figures[i].Field}
+		if _, ok := out.byLines[key]; !ok && figures[i].ReadsNumbers() {
+			out.byLines[key], out.replacesBare = reading{unit: d.Figures[i].Unit}, hadBare
+		}
+	}
+	return out, err
+}
+
+// tableQueries has the queries of a table with stats.
+type tableQueries struct {
+	searchexpr.Pipes
+	labels  []string
+	figures []figure
+	// values and units are those of the columns. A share is in per cent, since templates cannot multiply.
+	values []syntax.SampleExpr
+	units  []string
+	// all counts the lines of each group.
+	all syntax.SampleExpr
+}
+
+func (q *Query) tableQueries(window time.Duration, numbers readings) (*tableQueries, error) {
+	p := q.outer()
+	switch {
+	case p.pipes.Histogram != "":
+		return nil, refusal("an alert cannot use a histogram, whose buckets change with the data: "+
+			"use an aggregate, as in | stats p95(%s)", searchexpr.Quote(p.pipes.Histogram))
+	case p.pipes.Columns == nil:
+		return nil, refusal("an alert cannot use pipes that list lines: remove them to count the lines, or use stats")
+	}
+	_, figures, err := q.figuresOf(&p, window)
+	if err != nil {
+		return nil, err
+	}
+	last := len(figures) - 1
+	t := &tableQueries{Pipes: p.pipes, labels: groupLabels(p.pipes.By), figures: figures, all: figures[last].query}
+	for _, f := range figures[:last] {
+		value := f.query
+		if f.Func == searchexpr.Share {
+			part := binary(value, "or", binary(literal(0), "*", t.all))
+			value = binary(binary(literal(100), "*", part), "/", t.all)
+		} else if f.ReadsNumbers() {
+			r, in := numbers.byLines[[2]string{f.lines.String(), f.Field}], time.Second
+			if r.bare {
+				in = 0
+			}
+			value = aggregating(f.Column, f.lines, strings.TrimSuffix("__value_"+r.unit, "_"), in, window, t.labels...)
+		}
+		t.values, t.units = append(t.values, value), append(t.units, MeasureOf(value).Unit)
+	}
+	return t, nil
+}
+
+func (t *tableQueries) isCount(i int) bool {
+	return t.Columns[i].Func == searchexpr.Count || t.Columns[i].Func == searchexpr.CountUniq
+}
+
+// withZeros gives a count a series for each row.
+func (t *tableQueries) withZeros(count syntax.SampleExpr) syntax.SampleExpr {
+	switch {
+	case t.labels == nil:
+		return binary(count, "or", vectorOf(0))
+	case count.String() == t.all.String():
+		return count
+	}
+	return binary(count, "or", binary(literal(0), "*", t.all))
+}
+
+// compared returns both sides of the comparison of column i with a bound, which was typed as text.
+func (t *tableQueries) compared(
+	i int, bound searchexpr.Bound, not bool, text string,
+) (value, limit syntax.SampleExpr, _ error) {
+	value = t.values[i]
+	number, precision, err := inUnit(bound.Quantity, t.units[i], text)
+	if t.isCount(i) && bound.Holds(searchexpr.Quantity{}, searchexpr.Scale{}) != not {
+		value = t.withZeros(value)
+	}
+	if precision > 0 { // A table rounds, too. Otherwise the average of three times 100ms would be above 100ms.
+		value = &syntax.Call{Func: "round", Args: []syntax.SampleExpr{value, literal(precision)}}
+	}
+	return value, literal(number), err
+}
+
+// inUnit converts a threshold to the unit of some values, and returns the precision with which they are compared.
+func inUnit(q searchexpr.Quantity, unit, text string) (v, precision float64, _ error) {
+	switch length := float64(timeUnits[unit]); {
+	case q.Unit == searchexpr.Plain:
+		return q.Value, 0, nil
+	case q.Unit == searchexpr.Size && (unit == UnitBytes || unit == unitBytesRate):
+		return q.Value, 1, nil
+	case q.Unit == searchexpr.Duration && unit == unitSeconds:
+		return q.Base(), 1e-10, nil // round needs an exact inverse, which 1e-9 lacks.
+	case q.Unit == searchexpr.Duration && length != 0:
+		return q.Value / length, 1 / length, nil
+	}
+	return 0, 0, wrongUnit(text)
+}
+
+func wrongUnit(text string) error {
+	return refusal("cannot compare with %q, because the values have a different or unknown unit: use a plain number",
+		truncate.Short(text))
+}
+
+func needsUnit(text string) error {
+	return refusal("the threshold %q needs a unit, because services log durations in different units: "+
+		"write %[1]sms or %[1]ss", truncate.Short(text))
+}
+
+// passing returns the query for the rows that pass a comparison.
+func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, error) {
+	i := c.Column - len(t.By)
+	if i < 0 {
+		return nil, refusal(`here "where" can only compare aggregates: move the condition on %q before the first |`,
+			t.By[c.Column])
+	}
+	bound := *c.Bound
+	if t.figures[i].readsDuration() && bound.Unit == searchexpr.Plain && bound.Value != 0 {
+		return nil, needsUnit(c.Text)
+	}
+	if t.units[i] == unitPercent {
+		bound.Value = shifted(bound.Value, 2)
+	}
+	value, limit, err := t.compared(i, bound, c.Not, c.Text)
+	switch {
+	case !c.Not:
+		return binary(value, bound.Op, limit), err
+	case t.isCount(i):
+		return binary(value, "!=", limit), err
+	}
+	return binary(t.withZeros(t.all), "unless", binary(value, "==", limit)), err
+}
+
+// rowsWhere returns the query for the rows that pass the where pipes among some steps. It has the form
+// (value and other conditions) > threshold, so that the value can be drawn beside its threshold. That value is the
+// last one compared, but a count, which is mostly a minimum, yields to any other.
+func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExpr, _ error) {
+	var all []syntax.SampleExpr
+	lead, leadCounts := -1, true
+	for _, step := range steps {
+		for k := range step.Where {
+			test, err := t.passing(&step.Where[k])
+			if err != nil {
+				return nil, err
+			}
+			counts := t.isCount(step.Where[k].Column - len(t.By))
+			if _, op, _ := conditionOf(test); op != "" && !step.Any && (leadCounts || !counts) {
+				lead, leadCounts = len(all), counts
+			}
+			if step.Any && k > 0 {
+				all[len(all)-1] = binary(all[len(all)-1], "or", test)
+			} else {
+				all = append(all, test)
+			}
+		}
+	}
+
+	op, limit := "", 0.0
+	if lead >= 0 {
+		rows, op, limit = conditionOf(all[lead])
+		all = slices.Delete(all, lead, lead+1)
+	}
+	for _, test := range all {
+		rows = binary(rows, "and", test)
+	}
+	if lead >= 0 {
+		rows = binary(rows, op, literal(limit))
+	}
+	return rows, nil
+}
+
+// Panel returns an instant query for each aggregate of a table, with a series for only those rows that where and limit
+// keep. Their window is five minutes. It returns nil if the search keeps all its rows.
+func (q *Query) Panel(ctx context.Context, s Querier, interval model.Interval) (columns []Column, _ error) {
+	pipes := q.Pipes()
+	if pipes.Columns == nil || !slices.ContainsFunc(pipes.Steps, func(s searchexpr.Step) bool { return s.Sort == nil }) {
+		return nil, nil
+	}
+	numbers, err := q.readings(ctx, s, interval, "")
+	if err != nil {
+		return nil, err
+	}
+	t, err := q.tableQueries(5*time.Minute, numbers)
+	if err != nil {
+		return nil, err
+	}
+	var rows syntax.SampleExpr
+	ranked, order := -1, searchexpr.SortKey{Column: -1} // rows has the values of the column ranked.
+	cells := func(i int) syntax.SampleExpr {
+		value := t.values[i]
+		if t.isCount(i) {
+			value = t.withZeros(value)
+		}
+		switch {
+		case rows == nil:
+			return value
+		case i == ranked:
+			return rows
+		}
+		return binary(value, "and", rows)
+	}
+	for k, step := range t.Steps {
+		switch i := order.Column - len(t.By); {
+		case step.Sort != nil:
+			order = step.Sort[0]
+		case step.Where != nil:
+			test, err := t.rowsWhere(t.Steps[k : k+1])
+			if err != nil {
+				return nil, err
+			}
+			rows = binary(rows, "and", test)
+		case i < 0:
+			return nil, refusal(`a panel can only rank rows by an aggregate: sort by one before "limit"`)
+		default:
+			op := map[bool]string{true: syntax.OpTopK, false: syntax.OpBottomK}[order.Descending]
+			rows, ranked = &syntax.VectorAggregation{Op: op, Param: new(float64(step.Limit)), Expr: cells(i)}, i
+		}
+	}
+	for i := range t.Columns {
+		columns = append(columns, Column{Name: t.Columns[i].Name, Unit: t.units[i], LogQL: spelled(cells(i))})
+	}
+	return columns, nil
+}
