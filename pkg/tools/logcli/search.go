@@ -76,6 +76,6 @@ func (q *query) printRule(ctx context.Context, io *cli.IO, cl *client.Client, na
 	if err != nil {
 		return err
 	}
-	_, err = io.Out.Write(file)
+	_, err = io.Stdout.Write(file)
 	return err
 }
