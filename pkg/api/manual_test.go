@@ -12,15 +12,16 @@ import (
 	"logstore/pkg/api"
 )
 
-// documentedPaths returns the paths in the manual's table of endpoints, with wildcards as *. A path that ends with a
-// slash is the prefix of the names that follow it.
+// documentedPaths returns the paths in the manual's table of endpoints and at the start of its paragraphs, with
+// wildcards as *. A path that ends with a slash is the prefix of the names that follow it.
 func documentedPaths(t *testing.T) map[string]bool {
 	page, err := os.ReadFile("../../docs/http-api.md")
 	require.NoError(t, err)
 	placeholder := regexp.MustCompile(`[A-Z]{2,}`)
 	code := regexp.MustCompile("`(?:[A-Z]+ )?([a-z/][^`?]*)")
 	paths := map[string]bool{}
-	for _, row := range regexp.MustCompile("(?m)^\\| (`[A-Z]+[^|]*)\\|").FindAllStringSubmatch(string(page), -1) {
+	endpoints := regexp.MustCompile("(?m)^(\\| `[A-Z]+[^|]*|`[A-Z]+ /[^`]*`)")
+	for _, row := range endpoints.FindAllStringSubmatch(string(page), -1) {
 		prefix := ""
 		for _, m := range code.FindAllStringSubmatch(row[1], -1) {
 			if strings.HasSuffix(m[1], "/v1/") {
