@@ -21,8 +21,8 @@ done
 {
 	printf 'ip link set lo up\n%s &\n' "$(scripts/page-commands.sh "$work/checkout/README.md" 1)"
 	echo 'until curl -sf -m 5 http://localhost:3100/ready; do kill -0 $! || exit 1; sleep 0.2; done; set -e'
-	scripts/page-commands.sh "$work/checkout/README.md" 2
 	scripts/page-commands.sh "$work/checkout/README.md" 3
+	scripts/page-commands.sh "$work/checkout/README.md" 4
 	# The page of the command line goes on with this store.
 	echo 'PATH=$PATH:/src/bin'
 	scripts/page-commands.sh "$work/checkout/docs/command-line.md" 1 | grep -v '^logstore tail'
