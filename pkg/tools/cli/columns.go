@@ -4,6 +4,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"golang.org/x/term"
 	"golang.org/x/text/width"
@@ -58,7 +59,34 @@ func Wrap(line, indent string, columns int) (out []string) {
 	}
 }
 
+// Cell returns a text on one line, with the escapes that the standard output would add, so that Width can measure it.
+func (o *IO) Cell(text string) string {
+	text = OneLine(text)
+	terminal, ok := o.Stdout.(*sanitizer)
+	if !ok {
+		return text
+	}
+	var shown strings.Builder
+	// The line break ends a colour, which would run into the next cell. A Builder does not fail.
+	_, _ = (&sanitizer{w: &shown, colours: terminal.colours}).Write([]byte(text + "\n"))
+	return strings.TrimSuffix(shown.String(), "\n")
+}
+
+// Width returns the columns that a text takes on a terminal.
+func Width(text string) (columns int) {
+	for i, r := range text {
+		if r == '\x1b' {
+			columns -= len(colourCode.FindString(text[i:]))
+		}
+		columns += columnsOf(r)
+	}
+	return columns
+}
+
 func columnsOf(r rune) int {
+	if unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf) { // Combining marks and joiners.
+		return 0
+	}
 	if kind := width.LookupRune(r).Kind(); kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
 		return 2
 	}

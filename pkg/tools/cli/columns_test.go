@@ -29,3 +29,12 @@ func TestWrap(t *testing.T) {
 	f("数据库连接失败", 9, "数据库连", "  接失败")
 	f("abcde", 1, "abc", "  d", "  e")
 }
+
+func TestWidthOfCells(t *testing.T) {
+	const red = "\x1b[31mred"
+	for text, want := range map[string]int{"名前": 4, "e\u0301": 1, red: 3, "a\nb": 3} {
+		require.Equal(t, want, Width((&IO{}).Cell(text)), text)
+	}
+	require.Equal(t, `\x1b[31mred`, (&IO{Stdout: &sanitizer{}}).Cell(red))
+	require.Equal(t, red+"\x1b[0m", (&IO{Stdout: &sanitizer{colours: true}}).Cell(red))
+}
