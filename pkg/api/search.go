@@ -13,6 +13,7 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	in := a.params(r)
 	var interval model.Interval
 	interval.Start, interval.End = in.bounds(defaultSince)
+	zone := in.zone()
 	if !r.Form.Has("q") {
 		in.fail(badRequest("the parameter q is missing; an empty q searches all services"))
 	}
@@ -34,7 +35,7 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	var panel []search.Column
 	if !onlyNotes && (q.HasSubsearch() || q.Pipes().Written != nil) {
 		err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-			if q, err = q.Resolve(ctx, a.deps.Querier, interval, advice); err != nil {
+			if q, err = q.In(zone).Resolve(ctx, a.deps.Querier, interval, advice); err != nil {
 				return err
 			}
 			description, err = q.Describe(ctx, a.deps.Querier, interval, advice)

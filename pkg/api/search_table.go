@@ -23,6 +23,7 @@ func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
 	in := a.params(r)
 	req := search.Request{Limit: in.int("limit", 0), Direction: in.direction()}
 	req.Interval.Start, req.Interval.End = in.bounds(defaultSince)
+	zone := in.zone()
 	if req.Limit < 0 {
 		in.fail(badRequest("limit must not be negative"))
 	}
@@ -45,7 +46,7 @@ func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 		advice := q.NewAdvice()
-		if q, err = q.Resolve(ctx, a.deps.Querier, req.Interval, advice); err != nil {
+		if q, err = q.In(zone).Resolve(ctx, a.deps.Querier, req.Interval, advice); err != nil {
 			return err
 		}
 		out.Result, err = q.Run(ctx, a.deps.Querier, req, advice)
@@ -64,6 +65,15 @@ func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
 		return writeJSON(w, http.StatusOK, out)
 	}
 	return a.writeSorted(w, r, &out)
+}
+
+// zone returns the parameter tz.
+func (p *params) zone() search.Zone {
+	zone, err := search.ParseZone(p.form.Get("tz"))
+	if err != nil {
+		p.fail(badRequest("invalid parameter tz: %v", err))
+	}
+	return zone
 }
 
 // sortLogQL takes the label as unwrap does: took, duration(took) or bytes(size).

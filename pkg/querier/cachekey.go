@@ -61,7 +61,7 @@ func readsClock(e syntax.Expr) bool {
 		last := 0
 		for i, s := range q.Stages {
 			switch s.(type) {
-			case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search:
+			case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.LabelSearch:
 				last = i
 			}
 		}

@@ -13,7 +13,8 @@ import (
 // piped is the tool search for a search with pipes. Its result has no cursor, since it is not in the order of time.
 func (c *call) piped(ctx context.Context, t *search.Query, around int, direction model.Direction) error {
 	usual := max(1, 10/(1+around))
-	if pipes := t.Pipes(); pipes.IsTable() || pipes.Limit > 0 {
+	pipes := t.Pipes()
+	if pipes.IsTable() || pipes.Limit > 0 {
 		usual = maxLines
 	}
 	limit := c.args.number("limit", usual, 1, maxLines)
@@ -38,7 +39,11 @@ func (c *call) piped(ctx context.Context, t *search.Query, around int, direction
 		found, limit = found+1, found
 	}
 	if res.Columns != nil {
-		c.out.listFirst(found, limit, "row", "add | where, or | sort and | limit")
+		remedy := "add terms to the search"
+		if pipes.IsTable() {
+			remedy = "add | where, or | sort and | limit"
+		}
+		c.out.listFirst(found, limit, "row", remedy)
 		c.printTable(&res)
 		return nil
 	}
@@ -60,10 +65,10 @@ func (c *call) piped(ctx context.Context, t *search.Query, around int, direction
 func (c *call) printTable(table *search.Result) {
 	for _, row := range table.Rows {
 		cells := table.Texts(row, time.UTC)
-		for i, value := range row.Group {
-			cells[i] = quote(value, c.out.width())
-		}
-		for i := range cells {
+		for i, cell := range row.Cells() {
+			if value, isText := cell.(string); isText {
+				cells[i] = quote(value, c.out.width())
+			}
 			cells[i] = word(table.Columns[i].Name) + "=" + cells[i]
 		}
 		if !c.out.add(strings.Join(cells, " ")) {

@@ -66,7 +66,7 @@ func (a *answer) newExtractFold() *extractFold {
 	f := &extractFold{name: searchexpr.NameOf(first.Name), coarse: true}
 	for _, st := range a.extracts {
 		switch {
-		case st.Name != first.Name, f.name.Kind != searchexpr.Field, !isField && !st.ReadsUnit():
+		case st.LabelsFirst, st.Name != first.Name, f.name.Kind != searchexpr.Field, !isField && !st.ReadsUnit():
 			return nil
 		case st.Convert == syntax.ToNumber && f.number == nil:
 			f.number, f.coarse = st, f.coarse && st.Args != nil

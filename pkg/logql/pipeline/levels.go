@@ -152,8 +152,9 @@ func labelsKeptBy(g *syntax.Grouping) []string {
 
 func labelsReadByStage(st syntax.Stage) (names []string) {
 	switch st := st.(type) {
-	case *syntax.Search, *syntax.Extract:
-		return []string{logline.DetectedLevel} // Loki has no searches, so there is no answer to match.
+	case *syntax.Search, *syntax.LabelSearch, *syntax.Extract:
+		// Loki has no searches, so there is no answer to match.
+		return append(labelsSearchedBy(st), logline.DetectedLevel)
 	case *syntax.Keep:
 		for _, item := range st.Items {
 			names = append(names, item.Name)

@@ -90,8 +90,10 @@ func dropLineWriters(stages []syntax.Stage, bytes, errors bool) []syntax.Stage {
 // readsLine reports whether the stage reads the line.
 func readsLine(st syntax.Stage) bool {
 	switch st := st.(type) {
-	case *syntax.LineFilter, *syntax.LineFormat, *syntax.Decolorize, *syntax.Search, *syntax.Extract:
+	case *syntax.LineFilter, *syntax.LineFormat, *syntax.Decolorize, *syntax.Search:
 		return true
+	case *syntax.Extract:
+		return !st.LabelsFirst // That reads the stored line, which no stage changes.
 	case *syntax.LabelFormat:
 		return slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename && templatefunc.ReadsLine(op.Value) })
 	}

@@ -211,6 +211,9 @@ func compileStage(st syntax.Stage, h parserHints) (stage, error) {
 	case *syntax.Search:
 		c, err := newClause(st)
 		return searchStage(c, nil), err
+	case *syntax.LabelSearch:
+		c, err := newClause(&syntax.Search{Search: st.Search})
+		return labelSearchStage(c), err
 	case *syntax.Extract:
 		return extractStage(st, nil), nil
 	case *syntax.JSONParser:

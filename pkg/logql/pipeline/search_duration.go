@@ -25,7 +25,11 @@ func (e *entryReader) duration(s logline.Statement) (l logline.Latency, known bo
 		ofLine, known = e.columnLatency(s)
 		return ofLine
 	})
-	return l, known && (e.columns == nil || !l.Compound)
+	known = known && (e.columns == nil || !l.Compound)
+	if e.labelsFirst {
+		l = e.stageDuration(l, s)
+	}
+	return l, known
 }
 
 func (e *entryReader) matchesDuration(t *term) truth {

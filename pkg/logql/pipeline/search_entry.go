@@ -20,6 +20,8 @@ type entryReader struct {
 	line    []byte
 	reader  logline.Reader
 	scratch []byte
+	// labelsFirst is set if the labels of stages count (search_labels.go).
+	labelsFirst bool
 }
 
 // searchStage returns the stage that keeps the entries for which a clause holds.
@@ -69,6 +71,11 @@ func (e *entryReader) matches(t *term) truth {
 	if t.IsDuration() {
 		return e.matchesDuration(t)
 	}
+	if e.labelsFirst {
+		if verdict := e.matchesLabels(t); verdict != maybe {
+			return verdict
+		}
+	}
 	ofLevel := no
 	if t.Kind == searchexpr.Level {
 		ofLevel = e.hasLevel(t)
@@ -100,8 +107,8 @@ func (e *entryReader) matches(t *term) truth {
 // values calls yield with the values of the first place that has a name, and says whether there is such a place.
 // Without inText, a line of plain text is no such place.
 func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bool, yield func(fieldValue) bool) truth {
-	value := ""
-	if hiddenByLabel(name) {
+	value := e.stageLabel(name)
+	if value == "" && hiddenByLabel(name) {
 		value = e.s.stream.Get(name.Label)
 	}
 	if value == "" && e.metadataValues(name, yield) {
@@ -293,17 +300,20 @@ func extractStage(st *syntax.Extract, columns *Columnar) stage {
 	name := searchexpr.NameOf(st.Name)
 	part := logline.PartNamed(name.Key)
 	return func(s *Stream) boundStage {
-		e := &entryReader{s: s, columns: columns}
+		e := &entryReader{s: s, columns: columns, labelsFirst: st.LabelsFirst}
 		target := s.pin(st.Label)
 		var converted []byte
 		return func(line []byte) ([]byte, bool) {
 			e.line = line
+			if st.LabelsFirst {
+				e.line = s.stored
+			}
 			var value string
 			var known bool
 			switch {
 			case st.Request:
 				value, known = e.requestPart(part)
-			case extractsDuration(st, &name):
+			case extractsDuration(st, &name) && (st.ReadsUnit() || e.stageLabel(&name) == ""):
 				converted, known = e.appendDuration(converted[:0], st, &name)
 				value = text(converted)
 			case st.Convert == syntax.ToValues:
@@ -328,6 +338,9 @@ func extractStage(st *syntax.Extract, columns *Columnar) stage {
 
 // firstValue returns the value by which an entry is grouped under a name. It is valid until the next entry.
 func (e *entryReader) firstValue(name *searchexpr.Name, part logline.Part) (value string, known bool) {
+	if label := e.stageLabel(name); label != "" {
+		return label, true
+	}
 	switch name.Kind {
 	case searchexpr.StreamLabel:
 		return e.s.stream.Get(name.Label), true

@@ -57,7 +57,7 @@ func (c *SharedStreams) For(p *Pipeline, stream labels.Labels, bind func(labels.
 func (p *Pipeline) knowsItsLabels() bool {
 	return p.hints.bounded && !slices.ContainsFunc(p.written, func(st syntax.Stage) bool {
 		switch st.(type) {
-		case *syntax.Search, *syntax.Extract:
+		case *syntax.Search, *syntax.LabelSearch, *syntax.Extract:
 			return true
 		}
 		return false

@@ -33,6 +33,8 @@ type Stream struct {
 	selected bool
 	// levels is nil if each entry has its stored level.
 	levels *streamLevels
+	// stored is the line of the current entry before any stage.
+	stored []byte
 }
 
 func newStream(p *Pipeline, stream labels.Labels) *Stream {
@@ -143,6 +145,7 @@ func (s *Stream) run(ts int64, line []byte, meta []model.Pair) ([]byte, bool) {
 		meta = s.levels.apply(ts, line, meta)
 	}
 	s.begin(ts, meta)
+	s.stored = line
 	for _, st := range s.stages {
 		if !s.cpu.Work(stageCost + len(line) + s.templates.Made()) {
 			return nil, false

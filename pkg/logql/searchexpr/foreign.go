@@ -56,7 +56,7 @@ var lookalikes = []struct {
 		regexp.MustCompile(`^/[^/]*[.+*?|\[(\\^$].*/i?$|^[~^]|\.\+|\.\*.|\[\w-\w\]|\w\$$`),
 		`A regular expression is written name=~"...".`,
 	},
-	{regexp.MustCompile(`\|(?:stats|top|histogram|sort|limit)$|\w\|$`), "A pipe needs a space on each side of its |."},
+	{regexp.MustCompile(`\|(?:stats|top|histogram|sort|limit|head|fields)$|\w\|$`), "A pipe needs a space on each side of its |."},
 	{regexp.MustCompile(`\||&&|^&$`), "The operators are AND and OR, with spaces around them."},
 	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches are not fuzzy, and have no boosts."},
 	{regexp.MustCompile(`^[^=]*\?[^=]*$|^%.*\pL$|\pL%$`), "The only wildcard is the star."},
@@ -79,6 +79,17 @@ var (
 	starred = regexp.MustCompile(`^\*[\pL\d]|[\pL\d]\.?\*(?:\pL|$)`)
 )
 
+var (
+	// foreignCommands begin the queries of other products.
+	foreignCommands = byName(
+		"filter where search", "To filter lines, write only the condition, as in action:buy.",
+		"stats fields display sort parse", "A pipe comes after a search, as in * | stats count() or * | fields a, b.",
+		"from source", "To choose a service, write service:NAME.",
+	)
+	// likeArguments matches the text after such a word, unless it is prose.
+	likeArguments = regexp.MustCompile(`^(?:[@(]|[\w.]+\s*[=!<>(,]|[^|\s]+\s+\|\s)`)
+)
+
 func (p *parser) remark(at Span, instead, note string) {
 	p.Remarks = append(p.Remarks, Remark{Note: note, Instead: instead, Span: at})
 }
@@ -96,6 +107,8 @@ func (p *parser) remarkOnWord(at Span) {
 		p.remark(at, word, asWord+"A field has no space after its colon.")
 	case p.terms > 1 && (sqlWord.MatchString(word) || sqlPhrase.MatchString(p.Text[at.From:])):
 		p.remark(at, "", asWord+"For a field, write name:(a OR b), name:*part*, name:* or name:[1 TO 5].")
+	case p.terms == 1 && foreignCommands[strings.ToLower(word)] != "" && likeArguments.MatchString(next):
+		p.remark(at, "", asWord+foreignCommands[strings.ToLower(word)])
 	case wildName.MatchString(word):
 		p.remark(at, "", asWord+"The name of a field has no wildcards.")
 	default:

@@ -64,9 +64,10 @@ func Parse(text string, offset int) (*Search, *Error) {
 // ParsePiped is Parse for a search that may have pipes and subsearches.
 func ParsePiped(text string, offset int) (*Search, *Error) {
 	tooLong := func() *Error {
-		return &Error{Offset: MaxBytes, Message: fmt.Sprintf("a search has at most %d bytes", MaxBytes)}
+		return &Error{Offset: offset + MaxBytes, Message: fmt.Sprintf("a search has at most %d bytes", MaxBytes)}
 	}
-	if len(text) > MaxBytes+MaxFoundBytes || (len(text) > MaxBytes && !strings.Contains(text, FoundMark)) {
+	size := len(text) - offset // LogQL has limits of its own.
+	if size > MaxBytes+MaxFoundBytes || (size > MaxBytes && !strings.Contains(text, FoundMark)) {
 		return nil, tooLong()
 	}
 	if !utf8.ValidString(text) {
@@ -74,15 +75,14 @@ func ParsePiped(text string, offset int) (*Search, *Error) {
 	}
 
 	p := &parser{Search: Search{Text: text}, pos: offset}
-	p.Nodes = p.sequence()
-	p.Pipes = p.pipes(false)
+	p.Nodes, p.Pipes = p.termsAndPipes(offset > 0, false)
 	if p.pos < len(text) {
 		p.fail(p.pos, "unexpected )", quoteParentheses)
 	}
 	if p.err != nil {
 		return nil, p.err
 	}
-	if len(text)-p.FoundBytes > MaxBytes {
+	if size-p.FoundBytes > MaxBytes {
 		return nil, tooLong()
 	}
 	return &p.Search, nil

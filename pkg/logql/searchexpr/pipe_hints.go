@@ -18,6 +18,8 @@ var pipeForms = map[string]string{
 	"where":     "write | where n>=100",
 	"sort":      "write | sort duration desc",
 	"limit":     "write | limit 10",
+	"head":      "write | head 10",
+	"fields":    "write | fields _time, customer, _msg",
 }
 
 // byName turns pairs of some names and their hint into a map.
@@ -34,27 +36,29 @@ func byName(pairs ...string) map[string]string {
 // These names are those of Splunk, VictoriaLogs, LogQL and the shell. Each has the nearest form that a search has.
 var (
 	foreignPipes = byName(
-		"head first tail last offset sample", "write | limit 10, or | sort duration desc | limit 10",
+		"first take tail last offset sample", "write | limit 10, or | sort duration desc | limit 10",
 		"order reverse", pipeForms["sort"],
 		"filter search regex grep", "write the terms before the first |, or for the rows of a table | where n>=100",
 		"uniq dedup distinct field_values facets", "write | stats count() by customer, or | top 10 customer",
 		"rare", "write | stats count() as n by customer | sort n | limit 10",
 		"by wc chart tstats eventstats streamstats running_stats total_stats summarize", pipeForms["stats"],
-		"timechart", "write | stats count() by service, and draw the LogQL of its column over time",
-		"bin bucket", pipeForms["histogram"],
-		"fields table keep drop delete", "write | stats count() by a, b; fields only ends id:in(SEARCH | fields id)",
+		"timechart timeslice", "write | stats count() by (_time:1h, service)",
+		"bin bucket", "write | stats count() by (_time:1h) for times, or | histogram duration for numbers",
+		"table display project select keep drop delete", "list the fields to keep, as in | fields id, customer",
+		"count", "write | stats count()",
 		"rename copy", "name the column, as in | stats count() as n",
 		"eval math format replace line_format label_format",
 		"for a ratio write | stats share(level>=error), and for other calculations LogQL",
 		"json logfmt spath kv unpack unpack_json unpack_logfmt", "leave it out: a search finds fields without a parser",
-		"rex extract extract_regexp pattern regexp", "write LogQL with its parser pattern or regexp",
+		"rex extract extract_regexp pattern regexp parse dissect grok",
+		`begin with a LogQL query that uses pattern or regexp, as in {app="a"} | pattern "<_> by <user>" | top user`,
 		"join transaction lookup append union", "write id:in(SEARCH | fields id)",
 	)
 	foreignFunctions = byName(
-		"dc distinct_count estdc count_distinct count_uniq_hash uniq distinct", "write count_uniq(customer)",
+		"distinct_count estdc count_distinct count_uniq_hash uniq distinct", "write count_uniq(customer)",
 		"values list uniq_values mode", pipeForms["top"],
 		"mean average", "write avg(duration)",
-		"p perc exactperc upperperc percentile quantile", "write p95(duration), or p99.9(duration)",
+		"p perc exactperc upperperc percentile pct", "write p95(duration), or p99.9(duration)",
 		"earliest earliest_time first", "write first_seen()",
 		"latest latest_time last", "write last_seen()",
 		"c rate count_if countif count_empty", "write count(), or count() if (level>=error)",
@@ -62,8 +66,9 @@ var (
 		"histogram", pipeForms["histogram"],
 	)
 	foreignFields = byName(
-		"_time", "lines are listed by time, and stats has first_seen() and last_seen(); put your own field in quotes",
-		"_msg _raw _stream", "name a field such as msg or service; put your own field of this name in quotes",
+		"_time", "write first_seen(), last_seen() or by (_time:1h); quote the name if it is your own field",
+		"_msg _raw _stream", "name a field such as msg, or write | fields _msg for the whole line; "+
+			"quote the name if it is your own field",
 	)
 )
 
@@ -74,16 +79,23 @@ func unknown(what, name string) string {
 	return "unknown " + what + " " + Phrase(truncate.Short(name))
 }
 
+// foreignInterval matches what remains of span=1h, timestamp:1h or hour = BUCKET(@timestamp, 1 hour).
+var foreignInterval = regexp.MustCompile(`(?i)^(?:span\s*=|offset\s|:\d+[smhdw]\b|(?:=\s*\w+)?\([^)]*(?:time|\d))`)
+
 // restHint is the hint for the text that follows a complete pipe.
 func restHint(pipe, text string) string {
 	const termsFirst = "terms that filter lines stand before the first |"
 	switch word := token.FindString(text); {
+	case pipe == "stats" && foreignInterval.MatchString(text):
+		return intervalHint
+	case pipe == "stats" && strings.EqualFold(word, "where"):
+		return "put a | before where, or write count() if (status:5xx)"
 	case fieldAt(strings.TrimPrefix(text, "-")) != nil:
 		return termsFirst + "; " + pipeForms[pipe]
 	case pipeForms[word] != "":
 		return "put a | before " + word
 	case pipe == "stats":
-		return "put commas between columns and between fields, and as before a name: " + pipeForms[pipe]
+		return "separate columns and fields with commas: " + pipeForms[pipe]
 	}
 	return pipeForms[pipe] + "; " + termsFirst
 }
@@ -97,7 +109,7 @@ func pipeHint(name string) string {
 	case near != "":
 		return pipeForms[near]
 	}
-	return "the pipes are stats, top, histogram, where, sort and limit; " +
+	return "the pipes are stats, top, histogram, where, sort, limit and fields; " +
 		"for alternatives write OR, and put text with a | in double quotes"
 }
 
@@ -120,23 +132,4 @@ func columnHint(name string, names []string) string {
 		quoted[i] = Quote(names[i])
 	}
 	return "the columns are " + strings.Join(quoted, ", ")
-}
-
-// firstPipe matches a bar and a word that no operator follows. In LogQL that is a stage other than a label filter.
-var firstPipe = regexp.MustCompile(`^\s*\|\s+(\w+)(?:\s*(?:$|[|(])|\s+[^\s=!<>#])`)
-
-// BeginsWithPipe reports whether the text after a selector is meant as the pipes of a search, and not as LogQL.
-func BeginsWithPipe(text string) bool {
-	m := firstPipe.FindStringSubmatch(text)
-	if m == nil {
-		return false
-	}
-	name := strings.ToLower(m[1])
-	switch name {
-	case "json", "logfmt", "unpack", "pattern", "regexp", "regex", "keep", "drop", "distinct", "line_format",
-		"label_format":
-		return false
-	}
-	// A name that is only like a pipe may be a label without its comparison, as status is.
-	return foreignPipes[name] != "" || pipeForms[name] != "" || name == "stat"
 }

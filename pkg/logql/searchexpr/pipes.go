@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -14,6 +15,7 @@ const (
 	MaxPipes   = 8
 	MaxColumns = 16
 	MaxGroups  = 8
+	MaxFields  = 32
 )
 
 // Pipes says what becomes of the lines of a search. With Columns or a Histogram the result is a table, and else lines.
@@ -24,6 +26,9 @@ type Pipes struct {
 	// By has the fields that make the groups. They are the first columns of the table.
 	By      []string
 	Columns []Column
+	// Interval, unless it is 0, divides the rows by time. By[TimeColumn] is then not a field, but names that column.
+	Interval   time.Duration
+	TimeColumn int
 	// Histogram is the field whose numbers are counted in buckets.
 	Histogram string
 	// Steps apply to the rows of the table in their order.
@@ -33,9 +38,41 @@ type Pipes struct {
 	SortBy     string
 	Descending bool
 	Limit      int
+	// SortsByTime is set if SortBy is the timestamp, and not a field.
+	SortsByTime bool
+
+	// Fields, unless it is nil, has the columns of the result. Lines become a table of these.
+	Fields []Chosen
 }
 
-// IsTable reports whether the result is a table.
+// The names of the timestamp and the line in pipes. In quotes they are ordinary fields.
+const (
+	TimeName    = "_time"
+	MessageName = "_msg"
+)
+
+// Chosen is an item of the pipe fields.
+type Chosen struct {
+	Name string
+	// Builtin is set for TimeName and MessageName in a list of lines.
+	Builtin bool
+}
+
+// IsTime reports whether a column, which is an index of Names, has the time intervals.
+func (p *Pipes) IsTime(column int) bool { return p.Interval > 0 && column == p.TimeColumn }
+
+// GroupFields returns By without the time column.
+func (p *Pipes) GroupFields() []string {
+	if p.Interval == 0 {
+		return p.By
+	}
+	return slices.Concat(p.By[:p.TimeColumn], p.By[p.TimeColumn+1:])
+}
+
+// HasRows reports whether the result has rows, and not lines.
+func (p *Pipes) HasRows() bool { return p.IsTable() || p.Fields != nil }
+
+// IsTable reports whether the lines are aggregated.
 func (p *Pipes) IsTable() bool { return p.Columns != nil || p.Histogram != "" }
 
 // Names returns the names of all columns of the table.
@@ -72,7 +109,7 @@ type Comparison struct {
 	Span
 	Column int
 	Not    bool
-	// Bound is nil if the cell must equal Text.
+	// Bound is nil if the cell must equal Text. For the time column it has only the operator.
 	Bound *Bound
 	Text  string
 }
@@ -159,6 +196,9 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		from := p.pos
 		p.pos += len(word)
 		name := strings.ToLower(word)
+		if name == "head" {
+			name = "limit"
+		}
 		makesTable := name == "stats" || name == "top" || name == "histogram"
 
 		switch {
@@ -167,7 +207,7 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		case len(out.Written) == MaxPipes:
 			p.fail(from, fmt.Sprintf("a search has at most %d pipes", MaxPipes), "")
 		case makesTable && out.Written != nil:
-			p.fail(from, name+" must be the first pipe", "only where, sort and limit can follow another pipe")
+			p.fail(from, name+" must be the first pipe", "only where, sort, limit and fields can follow another pipe")
 		case name == "stats":
 			p.stats(&out)
 		case name == "top":
@@ -178,6 +218,12 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 			if parenthesized {
 				p.expect(")", pipeForms[name])
 			}
+		case name == "fields":
+			p.fields(&out)
+		case strings.EqualFold(word, "head") && p.pipeEnded():
+			out.addLimit(usualRows)
+		case name == "limit":
+			out.addLimit(p.count())
 		case out.IsTable():
 			step := p.step(name, &out)
 			step.Text = name + strings.TrimRightFunc(p.Text[from+len(word):p.pos], unicode.IsSpace)
@@ -194,33 +240,63 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 	return out
 }
 
+// usualRows is the limit of top and head without a number.
+const usualRows = 10
+
+func (p *Pipes) addLimit(n int) {
+	if p.IsTable() {
+		p.Steps = append(p.Steps, Step{Text: fmt.Sprint("limit ", n), Limit: n})
+	} else if p.Limit == 0 || n < p.Limit {
+		p.Limit = n
+	}
+}
+
+func (p *parser) fields(out *Pipes) {
+	out.Fields = nil
+	p.items(func() {
+		word := p.peek()
+		from := p.pos
+		var chosen Chosen
+		switch names := out.Names(); {
+		case out.IsTable():
+			chosen.Name = names[p.columnOf(names)]
+		case word == TimeName, word == MessageName:
+			chosen = Chosen{Name: p.name(""), Builtin: true}
+		default:
+			chosen.Name = p.fieldName(pipeForms["fields"])
+		}
+		if slices.ContainsFunc(out.Fields, func(other Chosen) bool { return other.Name == chosen.Name }) {
+			p.fail(from, "two columns are named "+Phrase(chosen.Name), "remove one")
+		}
+		if out.Fields = append(out.Fields, chosen); len(out.Fields) > MaxFields {
+			p.fail(from, fmt.Sprintf(`"fields" can have at most %d names`, MaxFields), "")
+		}
+	})
+}
+
 // linePipe reads a pipe that follows no table.
 func (p *parser) linePipe(name string, from int, out *Pipes) {
 	switch {
 	case name == "where":
 		p.fail(from, "where filters the rows of a table", "to filter lines, write the comparison before the first |")
-	case name == "limit":
-		if n := p.count(); out.Limit == 0 || n < out.Limit {
-			out.Limit = n
-		}
-	case out.Written != nil:
+	case out.SortBy != "" || out.Limit > 0:
 		p.fail(from, "lines are sorted directly after the search", "write | sort duration desc | limit 10")
 	default:
 		out.Descending = p.sortKeys(func() int {
 			if out.SortBy != "" {
 				p.fail(p.pos, "lines are sorted by one field", pipeForms[name])
 			}
-			out.SortBy = p.fieldName(pipeForms[name])
+			out.SortBy, out.SortsByTime = TimeName, p.take(TimeName)
+			if !out.SortsByTime {
+				out.SortBy = p.fieldName(pipeForms[name])
+			}
 			return 0
 		})[0].Descending
 	}
 }
 
 func (p *parser) step(name string, table *Pipes) Step {
-	switch name {
-	case "limit":
-		return Step{Limit: p.count()}
-	case "sort":
+	if name == "sort" {
 		return Step{Sort: p.sortKeys(func() int { return p.columnOf(table.Names()) })}
 	}
 
@@ -286,6 +362,9 @@ func (p *parser) columnOf(names []string) int {
 	}
 
 	i := slices.Index(names, name)
+	if i < 0 && binCall.MatchString(name) {
+		i = slices.Index(names, TimeName)
+	}
 	if i < 0 { // count is also the name of count().
 		plain := strings.NewReplacer("()", "", "(*)", "", " ", "").Replace
 		i = slices.IndexFunc(names, func(other string) bool { return plain(other) == plain(name) })
@@ -328,6 +407,9 @@ func (p *parser) comparison(table *Pipes) Comparison {
 		p.fail(p.pos, "expected a comparison", pipeForms["where"])
 	case isPattern:
 		p.fail(p.pos, "where compares whole values", "put text in double quotes, and patterns before the first |")
+	case table.IsTime(c.Column):
+		p.pos += len(text)
+		c.Bound = &Bound{Op: bound.Op}
 	case comparesText:
 		p.pos += len(text)
 	case !isNumber:

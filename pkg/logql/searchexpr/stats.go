@@ -63,7 +63,7 @@ func (p *parser) stats(out *Pipes) {
 
 // top reads the pipe that counts, sorts and cuts.
 func (p *parser) top(out *Pipes) {
-	n := 10
+	n := usualRows
 	if next := p.peek(); next != "" && next[0] <= '9' {
 		n = p.count()
 	}
@@ -84,7 +84,10 @@ func (p *parser) top(out *Pipes) {
 func (p *parser) groups(out *Pipes) {
 	p.items(func() {
 		from := p.pos
-		name := p.fieldName("write the fields that make the groups, as in: by route, method")
+		name := p.timeGroup(out)
+		if name == "" {
+			name = p.fieldName("list the fields to group by, as in: by route, method")
+		}
 		p.checkNewName(p.since(from).From, name, out)
 		if out.By = append(out.By, name); len(out.By) > MaxGroups {
 			p.fail(from, fmt.Sprintf("a table groups by at most %d fields", MaxGroups), "")
@@ -102,13 +105,21 @@ func (p *parser) column() Column {
 	word := p.peek()
 	from := p.pos
 	p.pos += len(word)
+	if word != "" && p.take("=") {
+		p.fail(from, "the name of a column comes after its aggregate", "write count() as "+Quote(word))
+	}
 	c := Column{Func: strings.ToLower(word), Quantile: 0.5}
 	if percentile.MatchString(c.Func) {
 		c.Quantile, _ = strconv.ParseFloat(c.Func[1:]+"e-2", 64)
 		c.Func = Percentile
 	}
+	if c.Func == "dc" {
+		c.Func = CountUniq
+	}
 
 	switch c.Func {
+	case "quantile":
+		p.quantile(&c)
 	case Share:
 		c.If = p.condition("write share(level>=error)")
 	case Count, FirstSeen, LastSeen:
@@ -133,10 +144,38 @@ func (p *parser) column() Column {
 
 	c.Text = strings.TrimSpace(p.Text[from:p.pos])
 	c.Name = c.Text
-	if p.take("as") {
+	if p.take("as") || p.nameFollows(&c) {
 		c.Name = p.name("write count() as n")
 	}
 	return c
+}
+
+// quantile reads the arguments of quantile(0.9, duration).
+func (p *parser) quantile(c *Column) {
+	const hint = "write quantile(0.9, duration) or p90(duration)"
+	p.expect("(", hint)
+	text := operand.FindString(p.rest())
+	rank, err := strconv.ParseFloat(text, 64)
+	if inRange := rank >= 0 && rank <= 1; err != nil || !inRange {
+		p.fail(p.pos, "expected a number from 0 to 1", hint)
+		return
+	}
+	p.pos += len(text)
+	p.expect(",", hint)
+	c.Func, c.Quantile, c.Field = Percentile, rank, p.fieldName(hint)
+	p.expect(")", hint)
+}
+
+// nameFollows reports whether the name of a column follows without as. A forgotten comma or bar must not pass for one.
+func (p *parser) nameFollows(c *Column) bool {
+	ahead := *p
+	word := strings.ToLower(ahead.peek())
+	isOtherColumn := word != c.Func && slices.Contains([]string{Count, FirstSeen, LastSeen}, word)
+	isKeyword := slices.Contains([]string{"by", "if", "asc", "desc", "head"}, word)
+	if !strings.HasSuffix(c.Text, ")") || isOtherColumn || isKeyword || ahead.name("") == "" {
+		return false
+	}
+	return ahead.pipeEnded() || ahead.take(",") || ahead.take("by")
 }
 
 // condition reads a search in parentheses.

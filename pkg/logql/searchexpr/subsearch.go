@@ -32,7 +32,7 @@ type Subsearch struct {
 	Negated bool
 	// Anywhere is set for the name *, which looks for IDs in the whole entry.
 	Anywhere bool
-	// Selector is the selector of LogQL that the search begins with, if any.
+	// Selector is the selector or the log query of LogQL that the search begins with, if any.
 	Selector Span
 	Nodes    []*Node
 	Pipes    Pipes
@@ -58,13 +58,18 @@ const subsearchHint = "write id:in(service:api level>=error | fields id), with s
 
 // enclosed returns the text between the parenthesis that a text begins with and the one that closes it.
 func enclosed(text string) string {
-	open := 0
+	open, queries := 0, 0
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
 			i += max(0, len(phrase.FindString(text[i:]))-1)
 		case '(':
 			open++
+			// LogQL has more kinds of strings, and comments. The bound keeps a text of many parentheses cheap.
+			if queries < MaxSubsearches && logQLStart.MatchString(text[i+1:]) {
+				_, rest := CutLogQL(text[i+1:])
+				i, queries = len(text)-len(rest)-1, queries+1
+			}
 		case ')':
 			if open--; open == 0 {
 				return text[1:i]
@@ -118,16 +123,16 @@ func (p *parser) anywhere() *Node {
 func (p *parser) subsearch(t *Term, negated bool) *Node {
 	sub := &Subsearch{Name: t.Name, Negated: negated, Anywhere: t.Label == ""}
 	p.pos++
-	sub.Selector = Span{p.pos, p.pos + len(LeadingSelector.FindString(p.Text[p.pos:]))}
-	p.pos = sub.Selector.To
+	logQL, rest := CutLogQL(p.Text[p.pos:])
+	sub.Selector = Span{p.pos, p.pos + len(logQL)}
+	p.pos = len(p.Text) - len(rest)
 	switch p.Subsearches = append(p.Subsearches, sub); {
 	case len(p.Subsearches) > MaxSubsearches:
 		p.fail(t.NameSpan.From, fmt.Sprintf("a search has at most %d searches in in(…)", MaxSubsearches), "")
 	case t.Typed == "_msg" || t.Typed == "_exists_" || t.Typed == "_missing_":
 		p.fail(t.NameSpan.From, "expected the name of a field", subsearchHint)
 	}
-	sub.Nodes = p.sequence()
-	sub.Pipes = p.pipes(true)
+	sub.Nodes, sub.Pipes = p.termsAndPipes(logQL != "", true)
 	p.expect("|", subsearchHint)
 	p.expect("fields", subsearchHint)
 	for more := true; more; more = sub.Anywhere && p.take(",") {
@@ -139,7 +144,12 @@ func (p *parser) subsearch(t *Term, negated bool) *Node {
 		case by == nil:
 			p.fail(p.pos, "this table has no groups", "write user:in(level>=error | top 3 user | fields user)")
 		default:
-			sub.Fields = append(sub.Fields, by[p.columnOf(by)])
+			from := p.pos
+			column := p.columnOf(by)
+			if sub.Pipes.IsTime(column) {
+				p.fail(p.since(from).From, "a subsearch cannot return time intervals", "name another grouping field")
+			}
+			sub.Fields = append(sub.Fields, by[column])
 		}
 	}
 	p.expect(")", "fields ends the inner search, and names one field")

@@ -17,6 +17,13 @@ type ParseError struct {
 	Hint string
 	// Excerpt is the line of the query, and below it a caret at the place.
 	Excerpt string
+
+	offset int
+}
+
+// Within returns the error for a text that contains the query from a byte offset on.
+func (e *ParseError) Within(text string, from int) *ParseError {
+	return NewError(text, from+e.offset, e.Message, e.Hint)
 }
 
 // Error returns the place, the message and the hint on one line, and the excerpt on the two that follow.
@@ -52,6 +59,7 @@ func NewError(query string, pos int, message, hint string) *ParseError {
 		Col:     1 + len(before),
 		Message: message,
 		Hint:    hint,
+		offset:  pos,
 	}
 	if len(before) > maxExcerpt {
 		before = append([]rune("..."), before[len(before)-maxExcerpt:]...)

@@ -3,6 +3,8 @@ package syntax
 import (
 	"strings"
 	"time"
+
+	"logstore/pkg/logql/searchexpr"
 )
 
 // The precedences of a label filter's operators. A comma or a blank between two filters means and.
@@ -107,8 +109,9 @@ func (p *parser) parseComparison(name token) (LabelFilter, error) {
 	op, ok := compareOps[opToken.text]
 	if !ok || opToken.kind != tokOp {
 		hint := didYouMean(name.text, stageNames...)
-		if name.text == "stats" || name.text == "top" || name.text == "histogram" {
-			hint = "this pipe follows a search, which has no stages and needs no parser: service:api | top 10 user"
+		if searchexpr.IsPipe(name.text) {
+			hint = "this pipe is not part of LogQL: run the log query and its pipes as a search, with logstore search, " +
+				"the web page or /logstore/api/v1/search/table"
 		}
 		return nil, p.fail(name, "unknown stage "+clip(name.text)+", or a label filter without a comparison", hint)
 	}

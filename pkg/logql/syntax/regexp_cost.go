@@ -121,8 +121,8 @@ func (b *Budget) countStage(stage Stage) {
 		b.countItems(s.Items)
 	case *Keep:
 		b.countItems(s.Items)
-	case *Search:
-		for _, text := range regexpsOf(s.Search) {
+	case *Search, *LabelSearch:
+		for _, text := range regexpsOf(SearchIn(s)) {
 			b.count(text)
 		}
 	}

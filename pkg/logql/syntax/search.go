@@ -20,10 +20,14 @@ import (
 //	{service_name=~".+|"}                   all streams; it matches the empty string
 //	| __search__=~"? status:5xx timeout"    a search; no regular expression begins with a question mark
 //	| label_format a=`{{field "b"}}`        a value as a search reads it; templates have no such function
+//
+// After other stages, "+ status:5xx" and {{field "b" .}} take a label that a stage has set, and else the stored entry.
+// Releases up to 0.12.0 refuse both.
 
 const (
 	searchLabel = "__search__"
 	searchMark  = "?"
+	labelsMark  = "+"
 	anyOrNone   = ".+|"
 )
 
@@ -45,6 +49,21 @@ type Search struct {
 	Strict bool
 }
 
+// LabelSearch is a search in which the labels that stages have set come first. Words and other names are looked up in
+// the stored entry, even if a stage has replaced the line. Unlike a Search it cannot move ahead of other stages.
+type LabelSearch struct{ *searchexpr.Search }
+
+// SearchIn returns the search of a Search or a LabelSearch, and nil for any other stage.
+func SearchIn(stage Stage) *searchexpr.Search {
+	switch stage := stage.(type) {
+	case *Search:
+		return stage.Search
+	case *LabelSearch:
+		return stage.Search
+	}
+	return nil
+}
+
 // Extract sets a label to the first value that a search finds under a name. If the entry has none, the label stays as
 // it is.
 type Extract struct {
@@ -57,6 +76,8 @@ type Extract struct {
 	Args    []float64
 	// In, unless it is 0, is the unit to which ToNumber and ToBucket convert the duration of the entry.
 	In time.Duration
+	// LabelsFirst is set if the name is looked up as in a LabelSearch.
+	LabelsFirst bool
 }
 
 // The conversions of an Extract, by the names of their functions.
@@ -86,8 +107,13 @@ func (s *Extract) ReadsUnit() bool { return s.In != 0 || s.Convert == ToTimeUnit
 // MaxDigits is the number of significant digits that every float keeps.
 const MaxDigits = 15
 
-func (*Search) stage()  {}
-func (*Extract) stage() {}
+func (*Search) stage()      {}
+func (*Extract) stage()     {}
+func (*LabelSearch) stage() {}
+
+func (s *LabelSearch) String() string {
+	return "| " + searchLabel + "=~" + readable(labelsMark+" "+s.Text)
+}
 
 func (s *Search) String() string {
 	return "| " + searchLabel + "=~" + readable(searchMark+" "+s.Text)
@@ -104,6 +130,9 @@ func (s *Extract) String() string {
 	}
 	for _, arg := range s.Args {
 		call = append(call, strconv.FormatFloat(arg, 'g', -1, 64))
+	}
+	if s.LabelsFirst {
+		call = append(call, ".")
 	}
 	return "| label_format " + s.Label + "=" + readable("{{"+strings.Join(call, " ")+"}}")
 }
@@ -124,7 +153,8 @@ func (p *parser) misplacedSearch(at token) error {
 func (p *parser) parseSearch() (Stage, error) {
 	name := p.peek()
 	value := p.peekAt(2)
-	text, marked := strings.CutPrefix(value.text, searchMark)
+	labelsFirst := strings.HasPrefix(value.text, labelsMark)
+	marked := labelsFirst || strings.HasPrefix(value.text, searchMark)
 	if !p.peekAt(1).is("=~") || value.kind != tokString || !marked {
 		return nil, p.misplacedSearch(name)
 	}
@@ -132,7 +162,7 @@ func (p *parser) parseSearch() (Stage, error) {
 		p.take()
 	}
 
-	search, problem := searchexpr.Parse(strings.TrimSpace(text), 0)
+	search, problem := searchexpr.Parse(strings.TrimSpace(value.text[1:]), 0)
 	if problem != nil {
 		return nil, p.fail(value, "invalid search: "+problem.Message, problem.Hint)
 	}
@@ -140,6 +170,9 @@ func (p *parser) parseSearch() (Stage, error) {
 		if err := p.checkRegexp(value, expr); err != nil {
 			return nil, err
 		}
+	}
+	if labelsFirst {
+		return &LabelSearch{search}, nil
 	}
 	return &Search{Search: search}, nil
 }
@@ -198,7 +231,11 @@ func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
 		if extract.ReadsUnit() && name != logline.Duration.String() {
 			return nil, p.fail(at, "cannot find the unit of "+clip(m[2]), `only the name "duration" has one`)
 		}
-		if !extract.setArgs(strings.Fields(m[4])) {
+		args := strings.Fields(m[4])
+		if last := len(args) - 1; last >= 0 && args[last] == "." && !request {
+			extract.LabelsFirst, args = true, args[:last]
+		}
+		if !extract.setArgs(args) {
 			return nil, p.fail(at, "invalid arguments of "+m[1],
 				"after the name, number may have 1 to 15 as its digits, and bucket needs ascending bounds")
 		}
@@ -246,8 +283,8 @@ func RefuseFound(expr Expr) error {
 }
 
 func hasFound(stage Stage) bool {
-	s, ok := stage.(*Search)
-	return ok && s.FoundBytes > 0
+	s := SearchIn(stage)
+	return s != nil && s.FoundBytes > 0
 }
 
 // Selection returns the matchers of the query, and those that its searches imply.
@@ -271,7 +308,7 @@ func SearchAddition(expr Expr) string {
 		}
 		for _, stage := range q.Stages {
 			switch stage.(type) {
-			case *Search, *Extract:
+			case *Search, *LabelSearch, *Extract:
 				found = append(found, stage.String())
 			}
 		}
@@ -289,8 +326,8 @@ func SearchAddition(expr Expr) string {
 // SearchedTerms returns the terms with a name in all searches among some stages.
 func SearchedTerms(stages []Stage) (terms []*searchexpr.Term) {
 	for _, stage := range stages {
-		search, ok := stage.(*Search)
-		if !ok {
+		search := SearchIn(stage)
+		if search == nil {
 			continue
 		}
 		for n := range searchexpr.Leaves(search.Nodes...) {

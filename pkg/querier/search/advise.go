@@ -115,9 +115,12 @@ func (a *adviser) suggest(at searchexpr.Span, instead string) {
 // explainNothing finds the first term that leaves no line.
 func (a *adviser) explainNothing() {
 	if len(a.search.Nodes) == 0 || !a.finds() {
-		if a.selector == "" {
+		switch {
+		case a.selector == "":
 			a.note(NoLines)
-		} else {
+		case isStaged(a.selector):
+			a.note("The LogQL query before the pipes matches no lines in this time range.")
+		default:
 			a.note("Nothing in this time range matches %s. It is read as a selector of stream labels.",
 				strings.TrimSpace(a.selector))
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
@@ -20,8 +21,8 @@ type Column struct {
 	Name string `json:"name"`
 	// Unit is empty for text, for counts, and for numbers whose unit is not known.
 	Unit string `json:"unit"`
-	// LogQL yields the cells if it is evaluated at the last nanosecond of the time range. A column without LogQL is the
-	// Label by which the other columns are grouped, or the upper bound of a bucket.
+	// LogQL yields the cells if it is evaluated at the last nanosecond of the time range, or of a whole interval. Label
+	// is set for a column by which the others are grouped.
 	LogQL string `json:"logql,omitempty"`
 	Label string `json:"label,omitempty"`
 }
@@ -58,7 +59,7 @@ func withField(query *syntax.LogQuery, label, field, convert string, args ...flo
 func withExtract(query *syntax.LogQuery, x syntax.Extract, unit time.Duration) *syntax.LogQuery {
 	for _, name := range slices.Compact([]string{strings.TrimPrefix(x.Name, "@"), x.Name}) {
 		stage := x
-		stage.Name = name
+		stage.Name, stage.LabelsFirst = name, changesEntries(query)
 		switch {
 		case name == "":
 			continue
@@ -89,10 +90,17 @@ func (q *Query) linesIn(p *part, c *searchexpr.Column) (*syntax.LogQuery, error)
 	if err != nil {
 		return nil, err
 	}
-	for i, label := range groupLabels(p.pipes.By) {
-		lines = withField(lines, label, p.pipes.By[i], "")
+	fields := p.pipes.GroupFields()
+	by := groupLabels(fields)
+	order := slices.All(by)
+	isNumbered := func(label string) bool { return label[0] == '_' }
+	if changesEntries(lines) && slices.ContainsFunc(by, isNumbered) {
+		order = slices.Backward(by) // Of two fields with one label, the second must read it before the first sets it.
 	}
-	return lines, nil
+	for i, label := range order {
+		lines = withField(lines, label, fields[i], "")
+	}
+	return engine.DropErrors(lines), nil
 }
 
 func summing(expr syntax.SampleExpr, by []string) syntax.SampleExpr {
@@ -101,10 +109,6 @@ func summing(expr syntax.SampleExpr, by []string) syntax.SampleExpr {
 		sum.Grouping = &syntax.Grouping{Labels: by}
 	}
 	return sum
-}
-
-func counting(lines *syntax.LogQuery, window time.Duration, by ...string) syntax.SampleExpr {
-	return summing(&syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: lines, Range: window}, by)
 }
 
 var rangeOps = map[string]string{
@@ -126,7 +130,7 @@ func aggregating(
 	agg := &syntax.RangeAggregation{Op: rangeOps[c.Func], Range: window, Unwrap: &syntax.Unwrap{Label: label}}
 	switch {
 	case agg.Op == "":
-		return counting(lines, window, by...)
+		return engine.CountLines(lines, window, by...)
 	case c.Field == "":
 		agg.Query, agg.Unwrap.Label = lines, syntax.TimestampLabel
 	case c.ReadsNumbers():
@@ -157,7 +161,7 @@ func (f *figure) readsDuration() bool { return f.ReadsNumbers() && isDuration(f.
 // figuresOf returns the columns of a part with stats, and the figures behind those that are no groups. One more figure
 // follows them, which counts all lines.
 func (q *Query) figuresOf(p *part, window time.Duration) (columns []Column, figures []figure, _ error) {
-	by := groupLabels(p.pipes.By)
+	by := groupLabels(p.pipes.GroupFields())
 	for _, c := range append(slices.Clip(p.pipes.Columns), searchexpr.Column{Func: searchexpr.Count}) {
 		lines, err := q.linesIn(p, &c)
 		if err != nil {
@@ -166,8 +170,11 @@ func (q *Query) figuresOf(p *part, window time.Duration) (columns []Column, figu
 		figures = append(figures, figure{&c, lines, aggregating(&c, lines, valueLabel, time.Second, window, by...)})
 	}
 
-	for i, field := range p.pipes.By {
+	for i, field := range p.pipes.GroupFields() {
 		columns = append(columns, Column{Name: field, Label: by[i]})
+	}
+	if at := p.pipes.TimeColumn; p.pipes.Interval > 0 {
+		columns = slices.Insert(columns, at, Column{Name: p.pipes.By[at], Unit: UnitTime})
 	}
 	all := figures[len(figures)-1].query
 	for _, f := range figures[:len(figures)-1] {

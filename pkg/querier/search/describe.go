@@ -20,7 +20,7 @@ type Description struct {
 	// running them again.
 	Resolved string `json:"resolved,omitempty"`
 	// Groups and Figures are the columns of stats or top. Count is the LogQL that counts all lines of each group.
-	Groups  []Column          `json:"groups"`
+	Groups  []DescribedGroup  `json:"groups"`
 	Figures []DescribedFigure `json:"figures"`
 	Count   string            `json:"count,omitempty"`
 	// Steps are the pipes that work on rows, with those that top stands for.
@@ -30,6 +30,15 @@ type Description struct {
 	SortBy     string `json:"sort_by,omitempty"`
 	Descending bool   `json:"descending,omitempty"`
 	Limit      int    `json:"limit,omitempty"`
+	// Fields has the names in the pipe fields.
+	Fields []string `json:"fields,omitempty"`
+}
+
+// DescribedGroup is a column by which a table is grouped. The LogQL of a Description ignores the time column.
+type DescribedGroup struct {
+	Column
+	// Text is the column as it is written after by.
+	Text string `json:"text"`
 }
 
 // DescribedFigure is a column of stats.
@@ -60,7 +69,7 @@ func (q *Query) Describe(
 	p := q.outer()
 	d := &Description{
 		Text:       strings.TrimSpace(q.search.Text[len(q.WithoutPipes()):]),
-		Groups:     []Column{},
+		Groups:     []DescribedGroup{},
 		Figures:    []DescribedFigure{},
 		Steps:      describeSteps(&p.pipes),
 		Histogram:  p.pipes.Histogram,
@@ -73,6 +82,9 @@ func (q *Query) Describe(
 		all := &searchexpr.Node{Span: searchexpr.Span{To: len(q.search.Text)}, Children: p.nodes}
 		d.Resolved = q.resolved(all)
 	}
+	for _, chosen := range p.pipes.Fields {
+		d.Fields = append(d.Fields, chosen.Name)
+	}
 	if p.pipes.Columns == nil {
 		return d, nil
 	}
@@ -80,7 +92,10 @@ func (q *Query) Describe(
 	if err != nil {
 		return nil, err
 	}
-	d.Groups, d.Count = columns[:len(p.pipes.By)], figures[len(figures)-1].query.String()
+	for i := range p.pipes.By {
+		d.Groups = append(d.Groups, DescribedGroup{columns[i], p.pipes.GroupText(i)})
+	}
+	d.Count = figures[len(figures)-1].query.String()
 
 	l := &lookups{ctx: querier.WithInternalQueries(ctx, ""), querier: store, interval: interval}
 	units := map[string]string{}
@@ -100,7 +115,7 @@ func (q *Query) Describe(
 			// A rule or a panel keeps only the LogQL, so the name of the unwrapped label tells the unit.
 			label := strings.TrimSuffix("__value_"+units[key], "_")
 			described.Field, described.Unit = f.Field, units[key]
-			query := aggregating(f.Column, f.lines, label, time.Second, window, groupLabels(p.pipes.By)...)
+			query := aggregating(f.Column, f.lines, label, time.Second, window, groupLabels(p.pipes.GroupFields())...)
 			described.LogQL = query.String()
 		}
 		d.Figures = append(d.Figures, described)

@@ -3,7 +3,8 @@
 //
 // Pipes and subsearches are shorthand for LogQL, too. Resolve replaces each subsearch by its values (resolve.go). Run
 // writes a query for each column (columns.go), joins their results (table.go, histogram.go), and applies the other
-// pipes to the rows (rows.go) or to the lines (ranking.go). It reads no line itself.
+// pipes to the rows (rows.go) or to the lines (ranking.go). It reads no line itself. The lines may also be those of any
+// log query (lines.go), and a table may have rows by time (intervals.go).
 //
 // Translate is a function of the text alone. Advise looks at stored lines, and adds nothing but notes and
 // suggestions. FindNearest alone says where the lines of an empty time range are, for the commands, the page and MCP.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -11,6 +12,7 @@ import (
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/logline/meaning"
+	"logstore/pkg/logql/syntax"
 )
 
 // doubt is a reason for a note on the durations of a service.
@@ -62,7 +64,8 @@ var remedies = []struct {
 // checkDurations names the services whose durations may be misread or missed, among the lines of some terms. usesUnits
 // is false if bare numbers are compared as they are written.
 func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
-	if a.checkedDurations {
+	// The samples would have the lines that the stages make, but durations are read in the stored ones.
+	if a.checkedDurations || slices.ContainsFunc(look.query().Stages, replacesLine) {
 		return
 	}
 	a.checkedDurations = usesUnits
@@ -96,6 +99,14 @@ func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
 	}
 }
 
+func replacesLine(stage syntax.Stage) bool {
+	switch stage.(type) {
+	case *syntax.LineFormat, *syntax.UnpackParser:
+		return true
+	}
+	return false
+}
+
 // mentionsTime matches a measured length of time in any notation, and the header of MySQL's slow queries.
 var mentionsTime = regexp.MustCompile(
 	`\b\d[\d.]* ?[mnuµ]?s\b|\b\d+\.\d+ ?(?:secs?|seconds)\b|[a-z]_?[tT]ime"?[:=] ?\d{1,6}\b`)
@@ -123,6 +134,10 @@ func judgeDurations(sample *serviceSample) map[doubt]string {
 		entry.Metadata.Range(state)
 
 		d := meaning.DurationOf(stream, entry.Metadata, entry.Line)
+		name := logline.Duration.String()
+		if parsed := entry.Parsed.Get(name); parsed != "" && parsed != d.Value {
+			d = meaning.DurationOf(stream, labels.NewBuilder(entry.Metadata).Set(name, parsed).Labels(), "")
+		}
 		if d.HasLength() {
 			compared = true
 			tally.Add(&d.Latency)

@@ -35,8 +35,16 @@ func usesOf(p *part, taken []string) map[string]use {
 		}
 	}
 	add(usesAllValues, taken...)
-	add(usesFirstValue, p.pipes.By...)
-	add(usesNumber, p.pipes.Histogram, p.pipes.SortBy)
+	add(usesFirstValue, p.pipes.GroupFields()...)
+	add(usesNumber, p.pipes.Histogram)
+	if !p.pipes.SortsByTime {
+		add(usesNumber, p.pipes.SortBy)
+	}
+	for _, chosen := range p.pipes.Fields {
+		if !chosen.Builtin && !p.pipes.IsTable() {
+			add(usesAllValues, chosen.Name)
+		}
+	}
 	nodes := slices.Clip(p.nodes)
 	for i := range p.pipes.Columns {
 		c := &p.pipes.Columns[i]
@@ -75,7 +83,7 @@ func (a *adviser) checkFields(p *part, taken []string) {
 		}
 
 		switch {
-		case name.Kind == searchexpr.Service && uses[field] > usedAsTerm:
+		case name.Kind == searchexpr.Service && uses[field] > usedAsTerm && !changesEntries(lines):
 			a.checkOwnServices(terms, field)
 		case uses[field] == usesNumber:
 			a.checkSpacedUnits(&name, sample)
@@ -86,9 +94,13 @@ func (a *adviser) checkFields(p *part, taken []string) {
 	}
 }
 
+var foreignNames = map[string]string{"@timestamp": searchexpr.TimeName, "@message": searchexpr.MessageName}
+
 func (a *adviser) noteMissing(field string) {
 	a.note("None of these lines has the field %s.", searchexpr.Quote(field))
-	if near := nearest(field, a.names()); near != "" && near != field {
+	if ours := foreignNames[field]; ours != "" {
+		a.note("Did you mean %s?", ours)
+	} else if near := nearest(field, a.names()); near != "" && near != field {
 		a.note("The name most like %s is %s.", searchexpr.Quote(field), searchexpr.Quote(near))
 	}
 }

@@ -9,6 +9,8 @@ import (
 
 // groups joins the results of several queries by the labels of their groups.
 type groups struct {
+	// by are the labels by which the queries group. labels has them in the order of the columns, with timeLabel.
+	by     []string
 	labels []string
 	// blank has the figures of a group that no query has a series for.
 	blank []float64

@@ -86,16 +86,12 @@ func (r *run) buckets(bins []bin, bounds []float64, unit string) Result {
 		return out
 	}
 	lower := bounds[:len(bounds)-1]
-	for i, from := range lower {
-		count := 0.0
-		for ; len(bins) > 0 && bins[0].value < bounds[i+1]; bins = bins[1:] {
-			count += bins[0].count
-		}
-		out.Rows = append(out.Rows, Row{Figures: []float64{from, bounds[i+1], count}})
+	for i, count := range countsWithin(bounds, bins) {
+		out.Rows = append(out.Rows, Row{Figures: []float64{bounds[i], bounds[i+1], count}})
 	}
 	bucket := syntax.Extract{Label: label, Name: r.pipes.Histogram, Convert: syntax.ToBucket, Args: lower}
 	lines := withExtract(r.lines, bucket, cmp.Or(timeUnits[unit], time.Second))
-	out.Columns[2].LogQL = counting(withStages(lines, present(label)), r.window(), label).String()
+	out.Columns[2].LogQL = engine.CountLines(withStages(lines, present(label)), r.window(), label).String()
 	return out
 }
 
@@ -126,18 +122,17 @@ func boundsOf(bins []bin, digits int) []float64 {
 	}
 
 	// No bucket is narrower than the numbers are exact: whole numbers get whole bounds.
-	exact, total := 0, 0.0
+	exact := 0
 	for _, b := range bins {
 		_, last := places(b.value)
-		exact, total = min(exact, last), total+b.count
+		exact = min(exact, last)
 	}
 	bounds := evenBounds(low, high, max(finest, exact))
 
-	inFirst := 0.0
-	for i := 0; i < len(bins) && bins[i].value < bounds[1]; i++ {
-		inFirst += bins[i].count
+	if low < 0 {
+		return boundsBesideNegative(bins, bounds, digits)
 	}
-	if inFirst <= total/2 || low < 0 {
+	if countsWithin(bounds, bins)[0] <= sumOf(bins)/2 {
 		return bounds
 	}
 	// A long tail has put most numbers into the first bucket. Growing buckets are better if they divide it.
@@ -145,6 +140,42 @@ func boundsOf(bins []bin, digits int) []float64 {
 		return growing
 	}
 	return bounds
+}
+
+// boundsBesideNegative is boundsOf for bins with negative numbers, given their even bounds. A number such as -1 often
+// stands for none. If most numbers would share a bucket, the negative ones get one to themselves.
+func boundsBesideNegative(bins []bin, even []float64, digits int) []float64 {
+	zero := slices.IndexFunc(bins, func(b bin) bool { return b.value >= 0 })
+	half := sumOf(bins) / 2
+	if zero < 0 || sumOf(bins[:zero]) > half || slices.Max(countsWithin(even, bins)) <= half {
+		return even
+	}
+	apart := boundsOf(bins[zero:], digits)
+	if apart == nil {
+		return nil
+	}
+	if apart[0] > 0 && len(apart) < maxBuckets {
+		apart = slices.Insert(apart, 0, 0)
+	}
+	return slices.Insert(apart, 0, bins[0].value)
+}
+
+func sumOf(bins []bin) (sum float64) {
+	for _, b := range bins {
+		sum += b.count
+	}
+	return sum
+}
+
+// countsWithin returns the count of each bucket.
+func countsWithin(bounds []float64, bins []bin) []float64 {
+	counts := make([]float64, len(bounds)-1)
+	for i := range counts {
+		for ; len(bins) > 0 && bins[0].value < bounds[i+1]; bins = bins[1:] {
+			counts[i] += bins[0].count
+		}
+	}
+	return counts
 }
 
 var roundFactors = [...]int64{1, 2, 5}

@@ -39,11 +39,15 @@ type lookups struct {
 
 // query returns the query for some terms of a search.
 func (l *lookups) query(terms ...string) *syntax.LogQuery {
-	t, err := Translate(cmp.Or(l.selector, "{}") + " " + conjunction(terms))
-	query, _ := syntax.ParseLog(t.LogQL)
-	if query == nil || err != nil {
+	search, problem := searchexpr.Parse(conjunction(terms), 0)
+	var query *syntax.LogQuery
+	err := asParseError(strings.Join(terms, " "), problem)
+	if err == nil {
+		query, err = (&Query{search: search}).linesOf(l.selector, search.Nodes)
+	}
+	if err != nil {
 		l.err = cmp.Or(l.err, err)
-		return &syntax.LogQuery{Matchers: []*labels.Matcher{syntax.AllStreams()}}
+		return queryOf(nil, nil)
 	}
 	return query
 }
@@ -147,8 +151,8 @@ func (l *lookups) sample(name string, lines int, terms ...string) []string {
 }
 
 func (l *lookups) sampleWithLines(name string, lines int, terms ...string) (values []string, _ engine.Streams) {
-	query, label := Field(l.query(terms...), name)
-	streams := l.newest(query, lines)
+	label := labelOf(name)
+	streams := l.newest(withField(l.query(terms...), label, name, ""), lines)
 	for _, stream := range streams {
 		if value := stream.Labels.Get(label); value != "" {
 			values = append(values, value)
@@ -174,6 +178,11 @@ func (l *lookups) names() (names []string) {
 	}
 	names = slices.Concat([]string{"service", "level"}, names)
 
+	if changesEntries(all) {
+		for _, stream := range l.newest(all, sampleLines) {
+			stream.Labels.Range(func(label labels.Label) { names = append(names, label.Name) })
+		}
+	}
 	catalogue, _ := l.run(all, engine.CatalogueRequest{}).(engine.Catalogue)
 	for _, field := range catalogue.Fields {
 		names = append(names, cmp.Or(strings.Join(field.Path, "."), field.Name))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -45,7 +46,7 @@ func MeaningOf(text, group string) (*Meaning, error) {
 	watched, m.Op, m.Limit = conditionOf(expr)
 	if r, ok := expr.(*syntax.RangeAggregation); ok && m.Form.When == whenNone {
 		// The rule's value is 1 where there are no lines, which a chart would show as their number.
-		watched, m.Op, m.Limit, group = binary(counting(r.Query, r.Range), "or", vectorOf(0)), "<", 1, ""
+		watched, m.Op, m.Limit, group = binary(engine.CountLines(r.Query, r.Range), "or", vectorOf(0)), "<", 1, ""
 	}
 	m.putInWords(MeasureOf(withoutZeros(chain(watched, "and")[0])).Counts)
 

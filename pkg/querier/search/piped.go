@@ -42,6 +42,8 @@ type Result struct {
 	Rows    []Row    `json:"rows,omitzero"`
 	// Groups is the number of groups that the table had before its pipes removed any.
 	Groups int `json:"groups,omitzero"`
+	// Intervals has the bounds of each cell of the time column, in nanoseconds and within the time range.
+	Intervals map[string][2]string `json:"intervals,omitempty"`
 	// Lines has a stream for each line, in the order of the result. Its labels are categorized.
 	Lines engine.Streams `json:"-"`
 	// Cut is set if the search has more rows or lines than the request or the store allows.
@@ -51,18 +53,24 @@ type Result struct {
 // Run returns the result of a resolved search with its pipes. The warnings go to querier.Warn.
 func (q *Query) Run(ctx context.Context, runner Runner, req Request, advice *Advice) (Result, error) {
 	if q.search == nil {
-		return Result{}, syntax.NewError(q.logQL, 0, "expected a search, and this is LogQL",
-			"write the terms without stages, as in service:api | stats count()")
+		return Result{}, syntax.NewError(q.logQL, 0, "this LogQL query has no pipes",
+			"add a pipe to a log query, such as | stats count()")
 	}
 	r, err := q.begin(ctx, runner, req, q.outer(), advice)
 	if err != nil {
 		return Result{}, err
 	}
+	if !r.pipes.HasRows() {
+		return r.listLines(r.lines)
+	}
 	if !r.pipes.IsTable() {
-		return r.listLines()
+		return r.listFields()
 	}
 
 	out, err := r.table()
+	if err != nil {
+		return Result{}, err
+	}
 	if most := min(cmp.Or(req.Limit, MaxRows), MaxRows); len(out.Rows) > most {
 		if most != req.Limit {
 			querier.Warn(ctx, fmt.Sprintf("the table is cut after %s of %s: add | where, or | sort and | limit",
@@ -70,7 +78,9 @@ func (q *Query) Run(ctx context.Context, runner Runner, req Request, advice *Adv
 		}
 		out.Rows, out.Cut = out.Rows[:most], true
 	}
-	return out, err
+	r.nameIntervals(&out)
+	out.choose(r.pipes.Fields)
+	return out, nil
 }
 
 // part is the outer search, or one of the searches within it.
@@ -99,6 +109,8 @@ type run struct {
 	// lines selects the lines of the part, and maxLines is the most of them that may be returned.
 	lines    *syntax.LogQuery
 	maxLines int
+	// intervals is set if the table has a time column.
+	intervals []interval
 }
 
 func (q *Query) begin(ctx context.Context, runner Runner, req Request, p part, advice *Advice) (*run, error) {
@@ -106,8 +118,13 @@ func (q *Query) begin(ctx context.Context, runner Runner, req Request, p part, a
 	if err != nil {
 		return nil, err
 	}
-	r := &run{part: p, Request: req, runner: runner, parsed: q, advice: advice, lines: lines}
-	err = r.admit(ctx)
+	r := &run{part: p, Request: req, runner: runner, parsed: q, advice: advice, lines: engine.DropErrors(lines)}
+	if err := r.admit(ctx); err != nil {
+		return nil, err
+	}
+	if p.pipes.Interval > 0 {
+		r.intervals, err = intervalsOf(r.Interval, p.pipes.Interval, q.zone)
+	}
 	return r, err
 }
 
@@ -124,24 +141,38 @@ func (r *run) over(expr syntax.Expr) engine.Query {
 	return engine.Query{Text: expr.String(), Expr: expr, Start: r.Interval.Start, End: r.Interval.End}
 }
 
-func (r *run) window() time.Duration { return time.Duration(r.Interval.End - r.Interval.Start) }
+// window returns the length of time that a row covers.
+func (r *run) window() time.Duration {
+	return cmp.Or(r.pipes.Interval, time.Duration(r.Interval.End-r.Interval.Start))
+}
 
-// evaluate returns the value of a metric query whose window is the time range, and whether a sketch has estimated it.
-func (r *run) evaluate(expr syntax.SampleExpr) (_ engine.Vector, estimated bool, err error) {
-	query := r.over(expr)
+// evaluate returns the value of a metric query over the run's window, and whether a sketch has estimated it. If the
+// table has a time column, there is a series for each interval, with timeLabel.
+func (r *run) evaluate(expr syntax.SampleExpr) (_ engine.Vector, estimated bool, _ error) {
+	if r.pipes.Interval > 0 {
+		return r.evaluateByTime(expr)
+	}
+	return r.series(engine.InstantOver(expr, r.Interval))
+}
+
+// series runs a metric query.
+func (r *run) series(req engine.MetricRequest) (_ []engine.Series, estimated bool, err error) {
 	// The text runs, and not the tree, because the user and other members get the text.
-	if query.Expr, err = syntax.Parse(query.Text); err != nil {
+	if req.Expr, err = syntax.Parse(req.Text); err != nil {
 		return nil, false, err
 	}
-	// A window includes its end, but not its start. A log query has it the other way round.
-	query.Start, query.End = query.End-1, query.End-1
-	res, err := r.runner.Query(r.ctx, engine.MetricRequest{Query: query, Instant: true, Unordered: !topSwitch.Off()})
+	req.Unordered = req.Instant && !topSwitch.Off()
+	res, err := r.runner.Query(r.ctx, req)
 	if errors.Is(err, engine.ErrMaxMemory) {
 		err = memoryError{err}
 	}
 	querier.Warn(r.ctx, res.Warnings...)
+	estimated = slices.ContainsFunc(res.Stats.Parts, func(p engine.PartStats) bool { return p.Estimated > 0 })
+	if matrix, ok := res.Value.(engine.Matrix); ok {
+		return matrix, estimated, err
+	}
 	vector, _ := res.Value.(engine.Vector)
-	return vector, slices.ContainsFunc(res.Stats.Parts, func(p engine.PartStats) bool { return p.Estimated > 0 }), err
+	return vector, estimated, err
 }
 
 // memoryError replaces the engine's advice, because a search has neither labels nor a step.
@@ -156,6 +187,6 @@ func (e memoryError) Error() string {
 
 // count returns the number of lines for each combination of the values of some labels.
 func (r *run) count(lines *syntax.LogQuery, by ...string) (engine.Vector, error) {
-	vector, _, err := r.evaluate(counting(lines, r.window(), by...))
+	vector, _, err := r.evaluate(engine.CountLines(lines, r.window(), by...))
 	return vector, err
 }

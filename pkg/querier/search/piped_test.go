@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -19,6 +20,7 @@ import (
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -33,7 +35,7 @@ func (s *store) piped(q Runner, text string) (out Result, said string, err error
 	}
 	ctx, warnings := querier.WithWarnings(s.ctx)
 	advice := t.NewAdvice()
-	if t, err = t.Resolve(ctx, q, s.interval, advice); err == nil {
+	if t, err = t.In(s.zone).Resolve(ctx, q, s.interval, advice); err == nil {
 		out, err = t.Run(ctx, q, Request{Interval: s.interval, Direction: model.Backward}, advice)
 	}
 	return out, strings.Join(append(advice.Notes, warnings.List()...), "\n"), err
@@ -106,6 +108,26 @@ func TestSpellingsOfPipes(t *testing.T) {
 		`n NOT IN ({service_name="pay"} user:in(n:9 | fields user) | fields n) | top n`, `n,count [["100",1]]`,
 		`n:9 OR n:in(* | sort took desc | limit 1 | fields n) | top n`, `n,count [["9",1],["100",1]]`,
 		`* | stats count() if (n:in(level:error | fields n)) as x`, `x [[2]]`,
+		`* | stats by (user) count() count, dc(n) "a b", quantile(.5, n) q | head 2`,
+		`user,count,a b,q [["",1,1,100],["ann",2,2,9.5]]`,
+		`* | stats count() n by user | head | fields n, user | limit 1`, `n,user [[1,""]]`,
+		`* | fields took, user | sort n | limit 1`, `took,user [["250ms","ann"]]`,
+		`n:100 | fields _time, _msg, "_time x"`,
+		`_time/time,_msg,_time x [["2026-03-14T08:00:04Z","level=info n=100 took=2m",""]]`,
+		`* | sort _time | head 1 | fields n`, `n [["9"]]`,
+		`* | top 1 bin(2s) as t`, `t/time,count [["2026-03-14T08:00:02Z",2]]`,
+		`* | stats count() n by bin(2s) | where _time>2026-03-14T08:00:00Z | sort bin(2s) desc | fields n`,
+		`n [[1],[2]]`,
+		`size:in(* | top 1 size | fields size) | fields size`, `size [["1KB"]]`,
+		`{service_name="pay"}|logfmt|top="" | limit > 1 or n > 9|stats count`, `count [[3]]`,
+		"# a\n({service_name=`pay`} |= `ann`) # | top n\n| stats count", `count [[2]]`,
+		`{service_name="pay"} | json | top __error__`, `__error__,count [["JSONParserErr",4]]`,
+		`{service_name="pay"} | label_format level="E" | stats share(level>=error) s by level`,
+		`level,s/ratio [["E",1]]`,
+		`{service_name="pay"} | label_format service_name="x" | stats count() if (service_name:x) n`, `n [[4]]`,
+		`{service_name="pay"} | logfmt duration="n" | stats max(duration) d, count() if (duration>9ms) n`,
+		`d/milliseconds,n [[100,3]]`,
+		"n:in({service_name=`pay`} | regexp `\\)?\"?=(?P<x>1\\d\\d)` | fields x) | top n", `n,count [["100",1]]`,
 	}, 2) {
 		assert.Equal(t, pair[1], s.cells(pair[0]), pair[0])
 	}
@@ -114,11 +136,14 @@ func TestSpellingsOfPipes(t *testing.T) {
 func TestNotesOnTables(t *testing.T) {
 	s := payments(t, limits.DefaultLimits())
 	for text, want := range map[string]string{
-		"* | stats avg(took)":                "Left out: 1 line whose took is no number.",
-		"* | histogram took":                 "Left out: 1 line whose took is no number.",
-		"* | sort user":                      "Left out: 3 lines whose user is no number.",
-		"* | stats avg(mixed)":               "mixed has bare numbers and durations.",
-		"n:in(* | fields user)":              "1 line of the inner search",
+		"* | stats avg(took)":       "Left out: 1 line whose took is no number.",
+		"* | histogram took":        "Left out: 1 line whose took is no number.",
+		"* | sort user":             "Left out: 3 lines whose user is no number.",
+		"* | stats avg(mixed)":      "mixed has bare numbers and durations.",
+		"n:in(* | fields user)":     "1 line of the inner search",
+		`filter user="ann" | top n`: `"filter" is searched for as a word`,
+		"* | fields @message":       "Did you mean _msg?",
+		`{service_name="pay"} | pattern "<first> <_>" | top frist`: "first",
 		"* | top usr":                        "None of these lines has the field usr.",
 		"n:in(* | fields usr)":               "None of these lines has the field usr.",
 		"* | stats max(n) as m | where m>1s": "m>1s takes it as milliseconds",
@@ -143,17 +168,32 @@ func TestErrorsOfPipes(t *testing.T) {
 	s := payments(t, limits.DefaultLimits())
 	for pair := range slices.Chunk([]string{
 		`a | §stat count()`, "write | stats",
-		`{a="b"} | §head 5`, "write | limit 10",
+		`{a="b"} | §tail 5`, "write | limit 10",
 		`a | §json | top b`, "without a parser",
 		`a | §b`, "for alternatives write OR",
 		`a |§`, "expected a pipe",
 		`(a §| top b)`, "parentheses",
-		`a | stats §dc(user)`, "count_uniq",
+		`a | stats §estdc(user)`, "count_uniq",
 		`a | stats §cuont()`, "did you mean count?",
 		`a | stats §p999(x)`, "p99.9",
 		`a | stats avg(§)`, "name one field",
-		`a | stats count() §n`, "as slow",
-		`a | stats count() by §_time:1m`, "first_seen",
+		`a | stats count() §sum(x)`, "commas",
+		`a | stats sum(x) §count`, "commas",
+		`a | stats count §user`, "commas",
+		`a | stats count() §limit 2`, "put a | before limit",
+		`a | STATS §n = COUNT(*)`, "count() as n",
+		`a | stats quantile(§90, x)`, "from 0 to 1",
+		`a | stats count() §span=1h`, "_time:1h",
+		`a | stats count() by h §= BUCKET(@timestamp, 1 hour)`, "_time:1h",
+		`a | §timechart count`, "_time:1h",
+		`a | stats count() by _time:§1y`, "52w",
+		`a | stats count() by bin(1h), §_time:1d`, "one time column",
+		`a | top bin(1h) | where §_time>noon`, "invalid time",
+		`id:in(a | top bin(1h) | fields §_time)`, "time intervals",
+		`a | fields b, §b`, "two columns",
+		`a | top b | fields §c`, "unknown column",
+		`id:in({a="b"} | §jsn | fields id)`, "did you mean json",
+		`a | stats count() by _time§`, "_time:1h",
 		`a | stats count() as n by §n`, "two columns",
 		`a | stats count() as errors | sort §erors`, "did you mean errors?",
 		`a | top b | §top c`, "first pipe",
@@ -167,7 +207,7 @@ func TestErrorsOfPipes(t *testing.T) {
 		`* | stats max(mixed) as m | where §m>1s`, "different units",
 		`a | top b | sort count §limit 2`, "put a | before limit",
 		`{a="b"} | §status 500`, "label filter without a comparison",
-		`{a="b"} | json | §stats count()`, "follows a search",
+		`{a="b"} | json | stats §cuont()`, "did you mean count?",
 		`id:in(a | fields b§, c)`, "one field",
 		`id:in(a | §table b)`, "fields id",
 		`id:in(a §b)`, "fields id",
@@ -212,7 +252,7 @@ func TestNamesAndValuesAreOnlyText(t *testing.T) {
 		}
 		field := searchexpr.Phrase(name)
 		got := s.table(fmt.Sprintf("%s:in(n:1 | fields %[1]s) OR n:4 | stats sum(n) by %[1]s, service", field))
-		want := []Row{{[]string{"", "a"}, []float64{4}}, {[]string{value, "a"}, []float64{1}}}
+		want := []Row{rowOf([]any{"", "a", 4.0}), rowOf([]any{value, "a", 1.0})}
 		assert.Equal(t, want, got.Rows, name)
 	}
 }
@@ -266,15 +306,17 @@ func TestHistogramsAndRankingsOfAnyDistribution(t *testing.T) {
 	testshort.Skip(t)
 	r := rand.New(rand.NewPCG(seed(), 1))
 	for name, draw := range map[string]func(i int) float64{
-		"equal":      func(int) float64 { return 0.3 },
-		"zero":       func(int) float64 { return 0 },
-		"few":        func(i int) float64 { return float64(i % 3) },
-		"on bounds":  func(i int) float64 { return float64(i%59-29) / 100 },
-		"falling":    func(i int) float64 { return float64(1.8e9 - i) },
-		"negative":   func(i int) float64 { return float64(i - 1e6) },
-		"long tail":  func(int) float64 { return math.Exp(2 * r.NormFloat64()) },
-		"any size":   func(int) float64 { return math.Pow(10, 80*r.Float64()-40) },
-		"last digit": func(i int) float64 { return 1e17 + float64(16*(i%4)) },
+		"equal":       func(int) float64 { return 0.3 },
+		"zero":        func(int) float64 { return 0 },
+		"few":         func(i int) float64 { return float64(i % 3) },
+		"on bounds":   func(i int) float64 { return float64(i%59-29) / 100 },
+		"falling":     func(i int) float64 { return float64(1.8e9 - i) },
+		"negative":    func(i int) float64 { return float64(i - 1e6) },
+		"long tail":   func(int) float64 { return math.Exp(2 * r.NormFloat64()) },
+		"tail and -1": func(i int) float64 { return (1+math.Exp(2*r.NormFloat64()))*float64(min(i, 1)) - 1 },
+		"near and -1": func(i int) float64 { return float64((1000+i%20)*min(i, 1) - 1) },
+		"any size":    func(int) float64 { return math.Pow(10, 80*r.Float64()-40) },
+		"last digit":  func(i int) float64 { return 1e17 + float64(16*(i%4)) },
 	} {
 		s := newStore(t, inBucket)
 		values, lines := make([]float64, 1500), map[string]float64{}
@@ -287,7 +329,7 @@ func TestHistogramsAndRankingsOfAnyDistribution(t *testing.T) {
 		}
 		rows := s.table("* | histogram v").Rows
 		requireHistogram(t, values, rows)
-		if name == "long tail" || name == "falling" {
+		if name == "long tail" || name == "falling" || strings.HasSuffix(name, "-1") {
 			require.False(t, slices.ContainsFunc(rows, func(row Row) bool { return row.Figures[2] > 500 }), "%v", rows)
 		}
 
@@ -379,6 +421,19 @@ func TestLimitsOfPipes(t *testing.T) {
 	require.ErrorIs(t, err, querier.ErrLimit)
 }
 
+// failsAsLogQL reports whether a search has a stage that parses but does not compile, such as an invalid pattern.
+func failsAsLogQL(text string) bool {
+	for i := range text {
+		logQL, _ := searchexpr.CutLogQL(strings.ToValidUTF8(text[i:], "\uFFFD"))
+		if query, err := syntax.ParseLog(logQL); err == nil {
+			if _, err := pipeline.Build(query.Stages); err != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // FuzzPipes requires a result whose columns are valid LogQL, or an error with a position.
 func FuzzPipes(f *testing.F) {
 	for _, seed := range []string{
@@ -386,12 +441,17 @@ func FuzzPipes(f *testing.F) {
 			` | where n>=1 or n<5% | sort -n | limit 2`,
 		`{a=~".*"} -n:in(user NOT IN (* | top 1 user | fields user) | sort n | limit 1 | fields n) | histogram took`,
 		`@n:[found "9" "\xff"] | sort by (took) desc`,
+		"{service_name=`pay`} | logfmt # a\n| stats by (_time:1m, n) dc(user) u, quantile(0.9, n) | head | fields u",
+		`n:in({service_name="pay"} | pattern "<n> <_>" | limit > 1 | fields n) | sort _time | fields _time, _msg, n`,
 	} {
 		f.Add(seed)
 	}
 	s := payments(f, limits.DefaultLimits())
 	f.Fuzz(func(t *testing.T, text string) {
 		got, _, err := s.piped(s.querier, text)
+		if errors.Is(err, querier.ErrLimit) || (err != nil && failsAsLogQL(text)) {
+			return
+		}
 		if err != nil {
 			require.IsType(t, &syntax.ParseError{}, err, err.Error())
 			return
@@ -460,4 +520,36 @@ func TestFieldsWithSeveralValues(t *testing.T) {
 	const text = "* | stats max(items.qty) as n by @type, type"
 	require.Equal(t, `@type,type,n [["A","B",1]]`, s.cells(text))
 	require.Equal(t, []string{"Some lines have several values of items.qty, and only the first counts."}, s.notes(text))
+}
+
+func TestFieldsStayAsWritten(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.add(serviceStream("a"),
+		`{"level":"WARNING","duration":1.50,"id":9007199254740993,"zip":"007","tags":["a","b"],"o":{"k":1}}`)
+	s.add(serviceStream("a"), `ERROR Completed 200 OK in 12ms`, "tags", `["c","d"]`)
+	require.Equal(t, []Row{
+		{Group: []string{"error", "12ms", "", "", `["c","d"]`, ""}},
+		{Group: []string{"WARNING", "1.50", "9007199254740993", "007", `["a","b"]`, `{"k":1}`}},
+	}, s.table("* | fields level, duration, id, zip, tags, o").Rows)
+}
+
+func TestParserKeepsWhatASearchKnows(t *testing.T) {
+	for name, opts := range storages {
+		s := newStore(t, opts)
+		s.add(serviceStream("a"), `{"level":"info","ts":1773475200.5,"caller":"a/b.go:1","msg":"m","duration":1.5}`)
+		s.add(serviceStream("a"), `{"level":50,"@type":"A","type":"B","名前":"x","住所":"y"}`)
+		s.add(serviceStream("a"), `{"level":"info","method":"GET","path":"/a/1","status":502}`)
+		s.add(serviceStream("a"), `{"level":50,"time":1773475200500,"pid":1,"hostname":"h","msg":"m"}`)
+		const pipes = "| stats max(duration), share(level>=error) by route, @type, type, 住所"
+		for range 3 {
+			require.Equal(t, s.cells("* "+pipes), s.cells(`{service_name="a"} | json `+pipes), name)
+		}
+	}
+}
+
+func TestLogQLRefusesPipes(t *testing.T) {
+	for _, pipe := range []string{"stats count()", "fields a", "head", "sort a desc", "limit 5"} {
+		_, err := syntax.Parse(`{a="b"} | json | ` + pipe)
+		assert.ErrorContains(t, err, "logstore search", pipe)
+	}
 }

@@ -27,11 +27,49 @@ type analyst struct {
 	*shop
 	*store
 	first int64
+	// logQL, unless it is empty, selects the lines. The records then have the labels of its stages, and conditions has
+	// the meaning of each search that was drawn.
+	logQL      string
+	conditions map[string]func(*record) bool
 }
 
 func (a *analyst) terms() string {
-	text, _ := a.search(a.IntN(2))
+	text, holds := a.search(a.IntN(2))
+	a.conditions[text] = holds
 	return choose(a.IntN(3) == 0 || strings.Contains(text, "--"), "*", text)
+}
+
+// lines returns what stands before the pipes.
+func (a *analyst) lines() string { return cmp.Or(a.logQL, a.terms()) }
+
+// withStages returns an analyst of a log query with random stages.
+func (a *analyst) withStages() *analyst {
+	staged := *a
+	staged.shop = &shop{Rand: a.Rand}
+	for _, r := range a.records {
+		staged.records = append(staged.records, &record{r.texts, maps.Clone(r.values), maps.Clone(r.numbers)})
+	}
+	staged.logQL = a.translate(a.terms()).LogQL + ` != "| stats )"`
+	for _, stage := range []struct{ text, service, label, from string }{
+		{text: "| json"},
+		{text: a.pick("| http_status >= 404", `| __error__!=""`, "|= `a`", "| limit != `1`")},
+		{text: a.pick("| drop user, env", "| keep env", "# | top a\n| decolorize")},
+		{"| regexp `trace_id=(?P<user>\\w+)`", "python", "user", "trace_id"},
+		{"| regexp `\" (?P<took_ms>\\d+) 612`", "nginx", "took_ms", "status"},
+		{"| label_format status=`{{field \"items.stock.qty\"}}`", "orders", "status", "items.stock.qty"},
+		{text: `| line_format "user=zed took=1s timeout"`},
+	} {
+		if a.IntN(3) > 0 {
+			continue
+		}
+		staged.logQL += " " + stage.text
+		for _, r := range staged.records {
+			if numbers := r.numbers[stage.from]; r.values["service"][0] == stage.service && r.values[stage.from] != nil {
+				r.values[stage.label], r.numbers[stage.label] = r.values[stage.from][:1], numbers[:min(1, len(numbers))]
+			}
+		}
+	}
+	return &staged
 }
 
 // listed returns the numbers of the records that a search without pipes lists, the newest first.
@@ -53,6 +91,9 @@ func (a *analyst) numbersOf(streams engine.Streams) []int {
 }
 
 func (a *analyst) value(i int, field string) string {
+	if length, ok := strings.CutPrefix(field, "_time:"); ok {
+		return startOfInterval(time.Unix(int64(i), a.first).In(a.zone.named), length).Format(time.RFC3339)
+	}
 	return cmp.Or(a.records[i].values[choose(field == "route", "path", field)]...)
 }
 
@@ -76,6 +117,9 @@ func (a *analyst) numbers(lines []int, field string) (out []float64) {
 func (a *analyst) column() (string, func(lines []int) float64) {
 	field, condition := a.numericField(), a.terms()
 	matches := a.listed(condition)
+	if a.logQL != "" && condition != "*" {
+		matches = slices.DeleteFunc(a.listed("*"), func(i int) bool { return !a.conditions[condition](a.records[i]) })
+	}
 	matching := func(lines []int) []int {
 		return slices.DeleteFunc(slices.Clone(lines), func(i int) bool { return !slices.Contains(matches, i) })
 	}
@@ -125,7 +169,11 @@ func (a *analyst) column() (string, func(lines []int) float64) {
 func (a *analyst) checkStats() {
 	fields := []string{"user", "env", "service", "level", "route", "http.status", "items.sku", "status"}
 	a.Shuffle(len(fields), func(i, k int) { fields[i], fields[k] = fields[k], fields[i] })
-	by, terms := fields[:a.IntN(3)], a.terms()
+	by, terms := fields[:a.IntN(3)], a.lines()
+	timed := a.IntN(2) == 0
+	if timed {
+		by = slices.Insert(by, a.IntN(len(by)+1), "_time:"+a.pick("10s", "1m", "2m", "1h", "1d"))
+	}
 	groups := map[string][]int{}
 	if len(by) == 0 {
 		groups[""] = nil
@@ -162,7 +210,7 @@ func (a *analyst) checkStats() {
 			require.InDelta(a.t, figure(groups[keys[k]]), row.Figures[i], 1e-6, "%s: c%d of %q", text, i, row.Group)
 		}
 	}
-	for i := range figures {
+	for i := 0; i < len(figures) && !timed; i++ {
 		series := a.byLogQL(&got, len(by)+i)
 		for _, row := range got.Rows {
 			if v, ok := series[strings.Join(row.Group, "\x00")]; ok || row.Figures[i] > 0 {
@@ -191,7 +239,7 @@ func (a *analyst) byLogQL(table *Result, column int) map[string]float64 {
 }
 
 func (a *analyst) checkHistogram() {
-	terms, field := a.terms(), a.numericField()
+	terms, field := a.lines(), a.numericField()
 	got := a.table(terms + " | histogram " + field)
 	requireHistogram(a.t, a.numbers(a.listed(terms), field), got.Rows)
 	if len(got.Rows) == 0 {
@@ -204,7 +252,7 @@ func (a *analyst) checkHistogram() {
 }
 
 func (a *analyst) checkSort() {
-	terms, field, order, n := a.terms(), a.numericField(), a.pick("asc", "desc"), 1+a.IntN(20)
+	terms, field, order, n := a.lines(), a.numericField(), a.pick("asc", "desc"), 1+a.IntN(20)
 	want := slices.DeleteFunc(a.listed(terms), func(i int) bool { return a.records[i].numbers[field] == nil })
 	slices.SortStableFunc(want, func(x, y int) int {
 		sign := map[string]int{"asc": 1, "desc": -1}[order]
@@ -214,8 +262,17 @@ func (a *analyst) checkSort() {
 	require.Equal(a.t, want[:min(n, len(want))], a.numbersOf(a.table(text).Lines), text)
 }
 
-func (a *analyst) checkSubsearch() {
-	outer, inner, not := a.terms(), a.terms(), a.pick("", "", "-")
+func (a *analyst) checkFields() {
+	terms, want := a.lines(), []Row{}
+	for _, i := range a.listed(terms) {
+		at := time.Unix(int64(i), a.first).In(a.zone.named).Format(time.RFC3339)
+		want = append(want, Row{Group: []string{a.value(i, "user"), at, a.value(i, "status")}})
+	}
+	require.Equal(a.t, want, a.table(terms+" | fields user, _time, status").Rows, terms)
+}
+
+func (a *analyst) checkSubsearch(of *analyst) {
+	outer, inner, not := a.terms(), of.lines(), a.pick("", "", "-")
 	field := a.pick("user", "items.sku", "tags", "took_ms", "trace_id", "env", "service", "http.status")
 	lines := a.listed(inner)
 	if a.IntN(2) == 0 {
@@ -223,7 +280,7 @@ func (a *analyst) checkSubsearch() {
 	}
 	found := map[string]bool{}
 	for _, i := range lines {
-		for _, value := range a.records[i].values[field] {
+		for _, value := range of.records[i].values[field] {
 			found[value] = true
 		}
 	}
@@ -243,9 +300,11 @@ func TestPipesAgainstPlainComputation(t *testing.T) {
 	for name, opts := range storages {
 		t.Run(name, func(t *testing.T) {
 			a := &analyst{
-				shop:  &shop{Rand: rand.New(rand.NewPCG(seed(), uint64(len(name)+opts.BlockEntries)))},
-				store: newLimitedStore(t, opts, lim),
+				shop:       &shop{Rand: rand.New(rand.NewPCG(seed(), uint64(len(name)+opts.BlockEntries)))},
+				store:      newLimitedStore(t, opts, lim),
+				conditions: map[string]func(*record) bool{},
 			}
+			a.interval.Start -= int64(65 * time.Minute) // The lines cross midnight in Los Angeles.
 			a.first = a.interval.Start + int64(time.Second)
 			for range 600 {
 				a.write(a.store)
@@ -255,11 +314,15 @@ func TestPipesAgainstPlainComputation(t *testing.T) {
 					Start: a.first + a.Int64N(200)*1e9 + a.Int64N(2),
 					End:   a.first + (400+a.Int64N(250))*1e9 + a.Int64N(2),
 				}
-				a.checkStats()
-				a.checkStats()
-				a.checkHistogram()
-				a.checkSort()
-				a.checkSubsearch()
+				a.zone, _ = ParseZone(a.pick("UTC", "America/Los_Angeles", "Asia/Kathmandu"))
+				for _, of := range []*analyst{a, a.withStages()} {
+					of.checkStats()
+					of.checkStats()
+					of.checkHistogram()
+					of.checkSort()
+					of.checkFields()
+					a.checkSubsearch(of)
+				}
 			}
 		})
 	}

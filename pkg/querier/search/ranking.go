@@ -13,6 +13,7 @@ import (
 	"logstore/internal/english"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 	"logstore/pkg/querier"
 )
 
@@ -31,11 +32,17 @@ func SortLogQL(
 	return r.firstOf((&ranking{run: r, query: lines, label: label, conversion: conversion, sign: 1}).first)
 }
 
-// listLines returns the lines that sort and limit leave.
-func (r *run) listLines() (Result, error) {
+// listLines returns the lines that sort and limit leave. The query is that of the run, perhaps with more labels.
+func (r *run) listLines(lines *syntax.LogQuery) (Result, error) {
 	field := r.pipes.SortBy
-	if field == "" {
-		return r.firstOf(func(n int) (engine.Streams, error) { return r.entries(r.lines, n) })
+	if r.pipes.SortsByTime {
+		r.Direction = model.Forward
+		if r.pipes.Descending {
+			r.Direction = model.Backward
+		}
+	}
+	if field == "" || r.pipes.SortsByTime {
+		return r.firstOf(func(n int) (engine.Streams, error) { return r.entries(lines, n) })
 	}
 
 	counts, err := r.countRounded(r.lines, field, 2)
@@ -43,7 +50,7 @@ func (r *run) listLines() (Result, error) {
 		return Result{}, err
 	}
 	r.unitOf(field, counts)
-	k := &ranking{run: r, query: withField(r.lines, valueLabel, field, syntax.ToNumber), label: valueLabel, sign: -1}
+	k := &ranking{run: r, query: withField(lines, valueLabel, field, syntax.ToNumber), label: valueLabel, sign: -1}
 	if r.pipes.Descending {
 		k.sign = 1
 	}

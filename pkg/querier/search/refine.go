@@ -41,7 +41,7 @@ func Requests(query *syntax.LogQuery) *syntax.LogQuery {
 // the lines that lack the name.
 func Field(query *syntax.LogQuery, name string) (extended *syntax.LogQuery, label string) {
 	label = labelOf(name)
-	return withField(query, label, name, ""), label
+	return withStages(query, withField(&syntax.LogQuery{}, label, name, "").Stages...), label
 }
 
 func labelOf(name string) string {

@@ -91,7 +91,7 @@ func (r *run) listOf(sub *searchexpr.Subsearch) ([]string, error) {
 // valuesOf returns the values that a field has in the result, in any order and perhaps repeatedly.
 func (r *run) valuesOf(field string) (values []string, _ error) {
 	if r.pipes.IsTable() {
-		table, err := r.table()
+		table, err := r.table(field)
 		for _, row := range table.Rows {
 			values = append(values, row.Group[slices.Index(r.pipes.By, field)])
 		}
@@ -105,9 +105,7 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 	}
 	lines := withField(r.lines, label, field, syntax.ToValues)
 	if r.pipes.Limit > 0 {
-		labelled := *r
-		labelled.lines = lines
-		listed, err := labelled.listLines()
+		listed, err := r.listLines(lines)
 		if listed.Cut {
 			return nil, querier.LimitError("the search in in(…) can take its values from at most %s (limit "+
 				"max_entries_limit_per_query): lower its limit, or leave it out", english.Plural(r.maxLines, "line"))

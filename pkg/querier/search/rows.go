@@ -18,6 +18,30 @@ import (
 type Row struct {
 	Group   []string
 	Figures []float64
+	// order, unless it is nil, has the index of each cell among the values and the figures.
+	order []int
+}
+
+// rowOf is the inverse of Cells.
+func rowOf(cells []any) (r Row) {
+	order := make([]int, len(cells))
+	for i, cell := range cells {
+		if text, ok := cell.(string); ok {
+			order[i], r.Group = len(r.Group), append(r.Group, text)
+		}
+	}
+	for i, cell := range cells {
+		if cell == nil {
+			cell = math.NaN()
+		}
+		if v, ok := cell.(float64); ok {
+			order[i], r.Figures = len(r.Group)+len(r.Figures), append(r.Figures, v)
+		}
+	}
+	if !slices.IsSorted(order) {
+		r.order = order
+	}
+	return r
 }
 
 // Cells returns the strings and numbers of the row, and nil for a figure that is missing or has overflowed.
@@ -31,6 +55,9 @@ func (r Row) Cells() []any {
 			cells[len(r.Group)+i] = v
 		}
 	}
+	if r.order != nil {
+		return picked(cells, r.order)
+	}
 	return cells
 }
 
@@ -41,16 +68,7 @@ func (r Row) MarshalJSON() ([]byte, error) { return json.Marshal(r.Cells()) }
 func (r *Row) UnmarshalJSON(text []byte) error {
 	var cells []any
 	err := json.Unmarshal(text, &cells)
-	for _, cell := range cells {
-		switch cell := cell.(type) {
-		case string:
-			r.Group = append(r.Group, cell)
-		case float64:
-			r.Figures = append(r.Figures, cell)
-		default:
-			r.Figures = append(r.Figures, math.NaN())
-		}
-	}
+	*r = rowOf(cells)
 	return err
 }
 
@@ -100,6 +118,9 @@ func (r *run) applySteps(table *Result) error {
 // testOf compiles a comparison of a column with a unit. A bare number is compared with the cell as it is.
 func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, error) {
 	i := c.Column - len(r.pipes.By)
+	if r.pipes.IsTime(c.Column) {
+		return r.timeTest(c)
+	}
 	if c.Bound == nil {
 		return func(row Row) bool { return (row.Group[c.Column] == c.Text) != c.Not }, nil
 	}

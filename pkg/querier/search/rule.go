@@ -12,6 +12,7 @@ import (
 	prommodel "github.com/prometheus/common/model"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -178,7 +179,7 @@ func ruleOf(f *RuleForm, numbers readings) (syntax.SampleExpr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f.applyTo(counting(lines, window, f.By...))
+	return f.applyTo(engine.CountLines(lines, window, f.By...))
 }
 
 func (q *Query) ruleOfPipes(f *RuleForm, window time.Duration, numbers readings) (syntax.SampleExpr, error) {
@@ -196,9 +197,9 @@ func (q *Query) ruleOfPipes(f *RuleForm, window time.Duration, numbers readings)
 	case len(t.Columns) > 1:
 		return nil, refusal(`the table has %d aggregates: keep one, or add a "where" condition`, len(t.Columns))
 	case f.When == whenSilent && t.labels == nil:
-		return f.applyTo(counting(t.figures[0].lines, window, f.By...))
+		return f.applyTo(engine.CountLines(t.figures[0].lines, window, f.By...))
 	case f.When == whenSilent, f.When == whenNone:
-		return f.applyTo(counting(t.figures[0].lines, window, t.labels...))
+		return f.applyTo(engine.CountLines(t.figures[0].lines, window, t.labels...))
 	case f.When != whenAbove && f.When != whenBelow:
 		return f.applyTo(t.values[0])
 	}

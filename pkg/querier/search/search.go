@@ -1,12 +1,9 @@
 package search
 
 import (
-	"cmp"
+	"errors"
 	"regexp"
-	"slices"
 	"strings"
-
-	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -16,25 +13,26 @@ import (
 type Query struct {
 	// logQL selects the lines before the pipes. It is empty until the subsearches are resolved.
 	logQL string
-	// search is nil if the text is LogQL. selector is the one that the text begins with, if any.
+	// search is nil if the text is LogQL. selector is the selector or log query that the text begins with, if any.
 	search   *searchexpr.Search
 	selector string
 	// lists has what replaces each subsearch.
 	lists map[*searchexpr.Subsearch]string
+	// zone is where days begin and times are shown.
+	zone Zone
 }
 
-var (
-	stageStart = regexp.MustCompile(`^\s*(\||![=~>])`)
-	// call begins a metric query, which has a selector or is a constant.
-	call = regexp.MustCompile(`(?s)^[-+*/(\d.\s]*(vector\s*\(|\w+[\w\s]*\(.*\{\s*\w+\s*[=!]~?=?\s*["` + "`])")
-)
+// call begins a metric query, which has a selector or is a constant.
+var call = regexp.MustCompile(`(?s)^[-+*/(\d.\s]*(vector\s*\(|\w+[\w\s]*\(.*\{\s*\w+\s*[=!]~?=?\s*["` + "`])")
 
-// IsLogQL reports whether a text is meant as LogQL. A selector with anything but stages after it begins a search.
+// IsLogQL reports whether a text is meant as LogQL. Terms after a selector make a search, and so do pipes after a log
+// query, unless the whole text is valid LogQL.
 func IsLogQL(text string) bool {
 	isLike := strings.HasPrefix(strings.TrimSpace(text), "{") || call.MatchString(text)
 	hasPipes := searchexpr.MentionsSubsearch(text) && !strings.Contains(text, "__search__")
 	if selector := searchexpr.LeadingSelector.FindString(text); selector != "" {
-		isLike, hasPipes = stageStart.MatchString(text[len(selector):]), searchexpr.BeginsWithPipe(text[len(selector):])
+		logQL, rest := searchexpr.CutLogQL(text)
+		isLike, hasPipes = logQL != selector || searchexpr.BeginsWithStage(rest), searchexpr.BeginsWithPipe(rest)
 	}
 	if isLike && hasPipes {
 		_, err := syntax.Parse(text)
@@ -67,19 +65,32 @@ func Parse(text string) (*Query, error) {
 		return &Query{logQL: text}, err
 	}
 
-	selector := searchexpr.LeadingSelector.FindString(valid)
-	if _, err := syntax.ParseMatchers(cmp.Or(selector, "{}")); err != nil {
+	selector, rest := searchexpr.CutLogQL(valid)
+	if _, err := parseSource(selector); err != nil {
 		return nil, err
 	}
-	search, problem := searchexpr.ParsePiped(valid, len(selector))
+	search, problem := searchexpr.ParsePiped(valid, len(valid)-len(rest))
 	if problem != nil {
 		return nil, asParseError(valid, problem)
 	}
 	q := &Query{search: search, selector: selector}
+	for _, sub := range search.Subsearches {
+		_, err := parseSource(q.text(sub.Selector))
+		if problem, ok := errors.AsType[*syntax.ParseError](err); ok {
+			return nil, problem.Within(valid, sub.Selector.From)
+		}
+	}
 	if q.HasSubsearch() {
 		return q, nil
 	}
 	return q, q.setLogQL()
+}
+
+// In returns the search for a time zone. The default is UTC.
+func (q *Query) In(zone Zone) *Query {
+	zoned := *q
+	zoned.zone = zone
+	return &zoned
 }
 
 // LogQL returns the query for the lines before the pipes. If there are subsearches, only the result of Resolve has it.
@@ -111,51 +122,4 @@ func (q *Query) setLogQL() error {
 	}
 	q.logQL = lines.String()
 	return nil
-}
-
-// linesOf returns the query for a selector, which may be empty, some nodes of the search, and more terms. Only a term
-// about service_name means exactly what a matcher means.
-func (q *Query) linesOf(selector string, nodes []*searchexpr.Node, more ...string) (*syntax.LogQuery, error) {
-	matchers, err := syntax.ParseMatchers(cmp.Or(selector, "{}"))
-	if err != nil {
-		return nil, err
-	}
-	var terms []string
-	for _, n := range nodes {
-		if m := n.Matcher(); m != nil && n.Term.Kind == searchexpr.StreamLabel {
-			matchers = append(matchers, m)
-		} else if !n.MatchesAll() {
-			terms = append(terms, q.resolved(n))
-		}
-	}
-	return syntax.ParseLog(queryOf(matchers, append(terms, more...)).String()) // LogQL has limits of its own.
-}
-
-// queryOf returns a query that is only fit for printing.
-func queryOf(matchers []*labels.Matcher, terms []string) *syntax.LogQuery {
-	if !slices.ContainsFunc(matchers, syntax.IsSelective) {
-		matchers = slices.Insert(matchers, 0, syntax.AllStreams())
-	}
-	query := &syntax.LogQuery{Matchers: matchers}
-	if terms != nil {
-		text := conjunction(terms)
-		query.Stages = append(query.Stages, &syntax.Search{Search: &searchexpr.Search{Text: text}})
-	}
-	return query
-}
-
-func typed(search *searchexpr.Search, nodes []*searchexpr.Node) (out []string) {
-	for _, n := range nodes {
-		out = append(out, search.Text[n.From:n.To])
-	}
-	return out
-}
-
-// conjunction returns the search for some terms. It adds parentheses if neighbours would be read as one term.
-func conjunction(terms []string) string {
-	text := strings.Join(terms, " ")
-	if again, problem := searchexpr.Parse(text, 0); problem == nil && slices.Equal(typed(again, again.Nodes), terms) {
-		return text
-	}
-	return "(" + strings.Join(terms, ") (") + ")"
 }

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -57,7 +58,9 @@ func (a *adviser) sampleServices(look lookups, terms []string) ([]serviceSample,
 	for i, service := range services[:min(len(services), maxServices)] {
 		group.Go(func() error {
 			own := look
-			query := own.query(append(slices.Clip(terms), searchexpr.ServiceName+":"+searchexpr.Phrase(service))...)
+			query := own.query(terms...)
+			query.Matchers = append(slices.DeleteFunc(query.Matchers, syntax.IsAllStreams),
+				labels.MustNewMatcher(labels.MatchEqual, searchexpr.ServiceName, service))
 			req := engine.LogRequest{Direction: model.Backward, Limit: linesPerService, Categorize: true}
 			streams, _ := own.run(query, req).(engine.Streams)
 			samples[i] = serviceSample{service, streams}
@@ -70,20 +73,13 @@ func (a *adviser) sampleServices(look lookups, terms []string) ([]serviceSample,
 
 // busiestServices returns the services that have lines with some terms, those with the most lines first.
 func (l *lookups) busiestServices(terms []string) (services []string) {
-	if l.err != nil {
+	if l.err != nil || l.interval.End <= l.interval.Start {
 		return nil
 	}
-	length, end := l.interval.End-l.interval.Start, l.interval.End
-	text := fmt.Sprintf("sort_desc(sum by (%s) (count_over_time(%s [%dns])))",
-		searchexpr.ServiceName, l.query(terms...), length)
-	expr, err := syntax.Parse(text)
-	var res engine.Result
-	if err == nil {
-		query := engine.Query{Text: text, Expr: expr, Start: end, End: end}
-		res, err = l.querier.Query(l.ctx, engine.MetricRequest{Query: query, Instant: true})
-	}
+	res, err := l.querier.Query(l.ctx, engine.CountRequest(l.query(terms...), l.interval, searchexpr.ServiceName))
 	l.err = err
 	vector, _ := res.Value.(engine.Vector)
+	slices.SortStableFunc(vector, func(a, b engine.Series) int { return cmp.Compare(b.Points[0].V, a.Points[0].V) })
 	for _, series := range vector {
 		if name := series.Labels.Get(searchexpr.ServiceName); name != "" {
 			services = append(services, name)

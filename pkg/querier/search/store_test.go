@@ -65,6 +65,7 @@ type store struct {
 	querier  *querier.Querier
 	interval model.Interval
 	entries  int64
+	zone     Zone
 }
 
 func newStore(t testing.TB, opts enginetest.Options) *store {

@@ -14,8 +14,8 @@ import (
 	"logstore/pkg/querier"
 )
 
-// table returns all rows that the pipes leave.
-func (r *run) table() (out Result, err error) {
+// table returns all rows that the pipes leave. Groups that lack a needed field are removed before these pipes.
+func (r *run) table(needed ...string) (out Result, err error) {
 	if r.pipes.Histogram != "" {
 		out, err = r.histogram()
 	} else {
@@ -23,6 +23,10 @@ func (r *run) table() (out Result, err error) {
 	}
 	if err != nil {
 		return Result{}, err
+	}
+	for _, field := range needed {
+		column := slices.Index(r.pipes.By, field)
+		out.Rows = slices.DeleteFunc(out.Rows, func(row Row) bool { return row.Group[column] == "" })
 	}
 	out.Groups = len(out.Rows)
 	err = r.applySteps(&out)
@@ -38,7 +42,10 @@ func (r *run) stats() (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	g := &groups{labels: groupLabels(r.pipes.By), blank: make([]float64, len(figures))}
+	g := &groups{by: groupLabels(r.pipes.GroupFields()), blank: make([]float64, len(figures))}
+	for _, c := range columns[:len(r.pipes.By)] {
+		g.labels = append(g.labels, cmp.Or(c.Label, timeLabel))
+	}
 	total := len(figures) - 1
 	isTotal := func(f figure) bool { return f.Func == searchexpr.Count && f.If == nil && f.Field == "" }
 	needsTotal := g.labels != nil
@@ -108,7 +115,7 @@ func (r *run) fillDurations(g *groups, figures []figure, columns []Column) error
 			continue
 		}
 		unit := cmp.Or(timeUnits[columns[i].Unit], time.Second)
-		f.query = aggregating(f.Column, f.lines, valueLabel, unit, r.window(), g.labels...)
+		f.query = aggregating(f.Column, f.lines, valueLabel, unit, r.window(), g.by...)
 		columns[i].LogQL = f.query.String()
 		if err := r.fill(g, i, f); err != nil {
 			return err
@@ -138,7 +145,7 @@ func (r *run) findUnits(g *groups, figures []figure, columns []Column) (counted 
 		lines := withField(f.lines, unitLabel, f.Field, syntax.ToUnit)
 		key := lines.String()
 		if _, ok := known[key]; !ok {
-			vector, err := r.count(lines, append(slices.Clip(g.labels), unitLabel)...)
+			vector, err := r.count(lines, append(slices.Clip(g.by), unitLabel)...)
 			if err != nil {
 				return false, err
 			}

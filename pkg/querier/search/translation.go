@@ -49,6 +49,8 @@ type Translation struct {
 	Advice
 	// Terms are the parts of the search that must all match, as they were typed. It is not nil.
 	Terms []string `json:"terms"`
+	// Staged is set if the pipes follow a log query with stages. That query is the only term, and no other can follow.
+	Staged bool `json:"staged,omitempty"`
 	// Highlights are regular expressions for the text that the search asks for.
 	Highlights []string `json:"highlights,omitempty"`
 	// Focus has the matchers that the terms would be if their names were stream labels. See the function Focus.
@@ -71,7 +73,7 @@ func Translate(text string) (Translation, error) {
 
 // Translation returns the answer for a client.
 func (q *Query) Translation(advice *Advice) Translation {
-	out := Translation{LogQL: q.logQL, Advice: *advice, Terms: []string{}}
+	out := Translation{LogQL: q.logQL, Advice: *advice, Terms: []string{}, Staged: isStaged(q.selector)}
 	if q.search == nil {
 		return out
 	}

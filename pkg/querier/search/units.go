@@ -3,7 +3,6 @@ package search
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +23,8 @@ const (
 	UnitRatio = "ratio"
 	// UnitTimestamp is a time in seconds since 1970.
 	UnitTimestamp = "timestamp"
+	// UnitTime is a time as text, in RFC 3339.
+	UnitTime = "time"
 )
 
 const unitSeconds = "seconds"
@@ -136,9 +137,16 @@ func unitOfDurations(lines map[string]int) string {
 
 // Texts returns the cells of a row for reading: figures are rounded, and have their units.
 func (t *Result) Texts(row Row, zone *time.Location) []string {
-	cells := slices.Clone(row.Group)
-	for _, v := range row.Figures {
-		c := &t.Columns[len(cells)]
+	var cells []string
+	for i, cell := range row.Cells() {
+		if text, ok := cell.(string); ok {
+			cells = append(cells, text)
+			continue
+		}
+		c, v := &t.Columns[i], math.NaN()
+		if number, ok := cell.(float64); ok {
+			v = number
+		}
 		text := format(v, c.Unit, zone)
 		// Rounding would make the bounds of narrow buckets equal.
 		if first, last := places(v); c.LogQL == "" && first-last >= 4 {

@@ -67,6 +67,8 @@ type Client struct {
 	http *http.Client
 	// socket uses only HTTP/1.1, for websockets.
 	socket *http.Client
+	// zone is set by In.
+	zone *time.Location
 }
 
 // WithScheme returns an address as a URL: the default scheme is http.

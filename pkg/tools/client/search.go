@@ -27,6 +27,7 @@ func (c *Client) Search(ctx context.Context, text string, span TimeRange, lookup
 	if lookups {
 		values.Set("lookups", "only")
 	}
+	c.addZone(values, span)
 	var out Translation
 	warned := map[string]bool{}
 	err := c.OnWarning(func(w string) { warned[w] = true }).get(ctx, "/logstore/api/v1/search", values, &out)

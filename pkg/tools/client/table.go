@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
+	"time"
 
 	"logstore/pkg/querier/search"
 )
@@ -17,10 +19,24 @@ type Table struct {
 	Entries []Entry `json:"-"`
 }
 
+// In returns a client whose searches group and show times in a zone.
+func (c *Client) In(zone *time.Location) *Client {
+	zoned := *c
+	zoned.zone = zone
+	return &zoned
+}
+
+func (c *Client) addZone(values url.Values, span TimeRange) {
+	if c.zone != nil {
+		values.Set("tz", search.OffsetsOf(c.zone, span.Start, span.End))
+	}
+}
+
 // Table runs the search r.Query with its pipes. With lookups, the notes also say what the lines of the time range lack.
 func (c *Client) Table(ctx context.Context, r *Range, lookups bool) (*Table, error) {
 	values := TimeRange{r.Start, r.End}.with(
 		"q", r.Query, "limit", count(r.Limit), "direction", r.Direction, "lookups", strconv.FormatBool(lookups))
+	c.addZone(values, TimeRange{r.Start, r.End})
 	var out struct {
 		Table
 		Streams []Stream `json:"lines"`

@@ -129,6 +129,9 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, span clie
 	if err != nil {
 		return err
 	}
+	if zone, err := time.LoadLocation(q.zone); err == nil { // The printer reports an unknown zone.
+		cl = cl.In(zone)
+	}
 	rest, done, err := q.pipes(ctx, io, cl, typed)
 	if done {
 		return err

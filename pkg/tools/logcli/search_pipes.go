@@ -41,7 +41,7 @@ func (q *query) pipes(
 		return "", true, errors.New("a live tail has no end, so it cannot have pipes: leave them out")
 	case q.parts.prefix != "":
 		return "", true, cli.Usagef("-part-path-prefix is for searches without pipes")
-	case !pipes.IsTable() && pipes.SortBy == "":
+	case !pipes.HasRows() && pipes.SortBy == "":
 		// The first lines are listed page by page, so that there may be any number of them.
 		q.limit = min(cmp.Or(q.givenLimit(), pipes.Limit), pipes.Limit)
 		q.asSearch, q.limitIsPipe = true, q.limit == pipes.Limit
@@ -54,16 +54,16 @@ func (q *query) pipes(
 }
 
 func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text string, pipes *searchexpr.Pipes) error {
-	q.asSearch, q.writesTable = true, pipes.IsTable()
+	q.asSearch, q.writesTable = true, pipes.HasRows()
 	p, err := q.linePrinter(io)
 	if err != nil {
 		return err
 	}
-	if p.mode == modeTable && !pipes.IsTable() {
+	if p.mode == modeTable && !pipes.HasRows() {
 		return cli.Usagef("-output=table is for tables and metric queries")
 	}
 	r := q.rangeOf(text)
-	if pipes.IsTable() || pipes.Limit > 0 {
+	if pipes.HasRows() || pipes.Limit > 0 {
 		r.Limit = q.givenLimit()
 	}
 	result, err := cl.Table(ctx, &r, !q.quiet)
@@ -76,13 +76,16 @@ func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text s
 	if found {
 		io.Page()
 	}
-	if pipes.IsTable() {
+	if pipes.HasRows() {
+		if !pipes.IsTable() {
+			q.readAs(io, text, result.LogQL)
+		}
 		for _, c := range result.Columns {
 			if c.LogQL != "" && !q.quiet {
 				io.Notef("%s is %s", c.Name, searchexpr.ShortenLists(c.LogQL))
 			}
 		}
-		err = p.searchTable(&result.Result, pipes.Histogram != "")
+		err = p.searchTable(&result.Result, pipes.Histogram != "" && pipes.Fields == nil)
 	} else {
 		p.searched = append(searchedFields(q.readAs(io, text, result.LogQL)), searchexpr.NameOf(pipes.SortBy))
 		err = p.page(result.Entries)

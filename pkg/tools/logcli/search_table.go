@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"logstore/internal/jsonscan"
 	"logstore/pkg/querier/search"
@@ -94,32 +93,39 @@ func (p *printer) aligned(table *search.Result, forReading, bars bool) {
 	if len(table.Rows) == 0 {
 		return
 	}
-	records := exactCells(table, cli.OneLine)
-	groups := len(table.Rows[0].Group)
+	records := exactCells(table, p.io.Cell)
+	isText := make([]bool, len(table.Columns))
+	for k, value := range table.Rows[0].Cells() {
+		_, isText[k] = value.(string)
+	}
 	most := 1.0
-	for i, row := range table.Rows {
-		if forReading {
-			copy(records[1+i][groups:], table.Texts(row, p.location)[groups:])
+	for i := 0; i < len(table.Rows) && forReading; i++ {
+		for k, text := range table.Texts(table.Rows[i], p.location) {
+			if !isText[k] {
+				records[1+i][k] = text
+			}
 		}
-		most = max(most, row.Figures[len(row.Figures)-1])
+		if bars {
+			most = max(most, table.Rows[i].Figures[2])
+		}
 	}
 	// One long value must not push the figures of all rows off the screen.
 	const widest, longestBar = 80, 40
 	widths := make([]int, len(table.Columns))
 	for _, cells := range records {
 		for k := range cells {
-			if cells[k] == "" && k < groups {
+			if cells[k] == "" && isText[k] {
 				cells[k] = "(none)" // Access logs have a dash as a value.
 			}
 			cells[k] = cell(cells[k])
-			widths[k] = max(widths[k], min(widest, utf8.RuneCountInString(cells[k])))
+			widths[k] = max(widths[k], min(widest, cli.Width(cells[k])))
 		}
 	}
 
 	for i, cells := range records {
 		for k, text := range cells {
-			padding := strings.Repeat(" ", max(0, widths[k]-utf8.RuneCountInString(text)))
-			if cells[k] = padding + text; k < groups {
+			padding := strings.Repeat(" ", max(0, widths[k]-cli.Width(text)))
+			if cells[k] = padding + text; isText[k] {
 				cells[k] = text + padding
 			}
 		}

@@ -1,0 +1,78 @@
+package searchexpr
+
+import (
+	"regexp"
+	"strings"
+)
+
+// Pipes and subsearches may follow a log query of LogQL. This file only finds where that query ends. Package syntax
+// parses it.
+
+const logQLComment = `(?:#|//).*|/\*(?s:.*?)(?:\*/|$)`
+
+var (
+	// logQLStart matches the beginning of a log query, up to the value of its first matcher.
+	logQLStart = regexp.MustCompile(`^\s*(?:#.*\n\s*)*(?:\(\s*){0,4}\{\s*\w+\s*[=!][~=]?\s*["` + "`]")
+	logQLSpace = regexp.MustCompile(`^(?:\s|` + logQLComment + `)*`)
+	// logQLToken matches a string, which may lack its end, a word or one other character.
+	logQLToken = regexp.MustCompile(`(?s)^(?:"(?:[^"\\]|\\.)*"?|` + "`[^`]*`?" + `|\w+|.)`)
+	stageStart = regexp.MustCompile(`^\s*(\||![=~>])`)
+	// firstPipe matches a bar and a word that no operator follows. In LogQL that is a stage other than a label filter.
+	firstPipe = regexp.MustCompile(`^\s*\|\s*(\w+)(?:\s*(?:$|[|()])|\s+[^\s=!<>#])`)
+)
+
+// BeginsWithStage reports whether the text after a selector begins with a stage of LogQL or with a pipe.
+func BeginsWithStage(text string) bool { return stageStart.MatchString(text) }
+
+// IsPipe reports whether a word is the name of a pipe.
+func IsPipe(word string) bool { return pipeForms[strings.ToLower(word)] != "" }
+
+// BeginsWithPipe reports whether the text after a log query is meant as the pipes of a search, and not as LogQL.
+func BeginsWithPipe(text string) bool {
+	m := firstPipe.FindStringSubmatch(text)
+	if m == nil {
+		return false
+	}
+	name := strings.ToLower(m[1])
+	switch name {
+	case "json", "logfmt", "unpack", "pattern", "regexp", "regex", "keep", "drop", "distinct", "line_format",
+		"label_format":
+		return false
+	}
+	// A name that is only like a pipe may be a label without its comparison, as status is.
+	return foreignPipes[name] != "" || IsPipe(name) || name == "stat"
+}
+
+// CutLogQL returns the selector or the log query that a text begins with, if any, and the rest. A log query ends at the
+// first pipe, or at a parenthesis that it has not opened. The comments after it are in neither result.
+func CutLogQL(text string) (logQL, rest string) {
+	selector := LeadingSelector.FindString(text)
+	after := text[len(selector):]
+	termsFollow := selector != "" && !BeginsWithStage(after[len(logQLSpace.FindString(after)):])
+	if termsFollow || (selector == "" && !logQLStart.MatchString(text)) {
+		return selector, after
+	}
+	for end, open := 0, 0; ; {
+		rest = text[end+len(logQLSpace.FindString(text[end:])):]
+		next := logQLToken.FindString(rest)
+		switch {
+		case next == "" && selector == "":
+			return "", text // Without pipes, this is a search for text that only looks like LogQL.
+		case next == "", open == 0 && (next == ")" || BeginsWithPipe(rest)):
+			return text[:end], rest
+		case next == "(":
+			open++
+		case next == ")":
+			open--
+		}
+		end = len(text) - len(rest) + len(next)
+	}
+}
+
+// termsAndPipes reads what follows the LogQL of a search, if it has any. There a pipe needs no space after its bar.
+func (p *parser) termsAndPipes(afterLogQL, inner bool) (nodes []*Node, _ Pipes) {
+	if !afterLogQL || !BeginsWithPipe(p.rest()) {
+		nodes = p.sequence()
+	}
+	return nodes, p.pipes(inner)
+}

@@ -1,0 +1,95 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"logstore/internal/jsonscan"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// This file has the pipe fields.
+
+// choose leaves only some columns of a table, unless they are nil.
+func (t *Result) choose(fields []searchexpr.Chosen) {
+	if fields == nil {
+		return
+	}
+	order := make([]int, len(fields))
+	for i, field := range fields {
+		order[i] = slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == field.Name })
+	}
+	t.Columns = picked(t.Columns, order)
+	for i, row := range t.Rows {
+		t.Rows[i] = rowOf(picked(row.Cells(), order))
+	}
+}
+
+func picked[T any](all []T, indexes []int) []T {
+	out := make([]T, len(indexes))
+	for i, from := range indexes {
+		out[i] = all[from]
+	}
+	return out
+}
+
+// listFields returns a row for each line.
+func (r *run) listFields() (Result, error) {
+	out, lines := Result{Rows: []Row{}}, r.lines
+	readers := make([]func(engine.LogStream) string, len(r.pipes.Fields))
+	for i, field := range r.pipes.Fields {
+		out.Columns = append(out.Columns, Column{Name: field.Name})
+		switch {
+		case !field.Builtin:
+			lines, readers[i] = withWritten(lines, fmt.Sprint("__field_", i), field.Name)
+		case field.Name == searchexpr.TimeName:
+			out.Columns[i].Unit = UnitTime
+			readers[i] = func(line engine.LogStream) string { return r.parsed.zone.format(line.Entries[0].Timestamp) }
+		default:
+			readers[i] = func(line engine.LogStream) string { return line.Entries[0].Line }
+		}
+	}
+
+	listed, err := r.listLines(lines)
+	for _, line := range listed.Lines {
+		cells := make([]string, len(readers))
+		for i, read := range readers {
+			cells[i] = read(line)
+		}
+		out.Rows = append(out.Rows, Row{Group: cells})
+	}
+	out.Cut = listed.Cut
+	return out, err
+}
+
+// withWritten adds the stages that read a field as it was written, and returns the function that takes it from a line.
+// A level and a duration are only derived if the entry has no field of that name.
+func withWritten(query *syntax.LogQuery, label, field string) (*syntax.LogQuery, func(engine.LogStream) string) {
+	query = withField(query, label, field, syntax.ToValues)
+	name := searchexpr.NameOf(field)
+	if name.Kind != searchexpr.Level && !name.IsDuration() {
+		return query, func(line engine.LogStream) string { return joinValues(labelIn(line, label)) }
+	}
+	query = withField(query, label, field+"_extracted", syntax.ToValues)
+	return query, func(line engine.LogStream) string {
+		return cmp.Or(labelIn(line, name.Label), joinValues(labelIn(line, label)))
+	}
+}
+
+// joinValues returns the only value in a result of syntax.ToValues, or else all of them as a JSON array.
+func joinValues(quoted string) string {
+	values, _ := searchexpr.CutQuoted(quoted)
+	// An array in metadata comes whole, and then element by element.
+	if len(values) < 2 || strings.HasPrefix(values[0], "[") {
+		return cmp.Or(values...)
+	}
+	var array []byte
+	for _, value := range values {
+		array = jsonscan.AppendString(append(array, ','), value)
+	}
+	return "[" + string(array[1:]) + "]"
+}
