@@ -528,7 +528,7 @@ func TestFieldsStayAsWritten(t *testing.T) {
 		`{"level":"WARNING","duration":1.50,"id":9007199254740993,"zip":"007","tags":["a","b"],"o":{"k":1}}`)
 	s.add(serviceStream("a"), `ERROR Completed 200 OK in 12ms`, "tags", `["c","d"]`)
 	require.Equal(t, []Row{
-		{Group: []string{"error", "12ms", "", "", `["c","d"]`, ""}},
+		{Group: []string{"error", "0.012s", "", "", `["c","d"]`, ""}},
 		{Group: []string{"WARNING", "1.50", "9007199254740993", "007", `["a","b"]`, `{"k":1}`}},
 	}, s.table("* | fields level, duration, id, zip, tags, o").Rows)
 }

@@ -35,7 +35,9 @@ type analyst struct {
 
 func (a *analyst) terms() string {
 	text, holds := a.search(a.IntN(2))
-	a.conditions[text] = holds
+	if a.logQL != "" {
+		a.conditions[text] = holds
+	}
 	return choose(a.IntN(3) == 0 || strings.Contains(text, "--"), "*", text)
 }
 
@@ -45,6 +47,7 @@ func (a *analyst) lines() string { return cmp.Or(a.logQL, a.terms()) }
 // withStages returns an analyst of a log query with random stages.
 func (a *analyst) withStages() *analyst {
 	staged := *a
+	staged.conditions = map[string]func(*record) bool{}
 	staged.shop = &shop{Rand: a.Rand}
 	for _, r := range a.records {
 		staged.records = append(staged.records, &record{r.texts, maps.Clone(r.values), maps.Clone(r.numbers)})
@@ -300,9 +303,8 @@ func TestPipesAgainstPlainComputation(t *testing.T) {
 	for name, opts := range storages {
 		t.Run(name, func(t *testing.T) {
 			a := &analyst{
-				shop:       &shop{Rand: rand.New(rand.NewPCG(seed(), uint64(len(name)+opts.BlockEntries)))},
-				store:      newLimitedStore(t, opts, lim),
-				conditions: map[string]func(*record) bool{},
+				shop:  &shop{Rand: rand.New(rand.NewPCG(seed(), uint64(len(name)+opts.BlockEntries)))},
+				store: newLimitedStore(t, opts, lim),
 			}
 			a.interval.Start -= int64(65 * time.Minute) // The lines cross midnight in Los Angeles.
 			a.first = a.interval.Start + int64(time.Second)
