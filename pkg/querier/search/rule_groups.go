@@ -23,7 +23,7 @@ var sourceLabels = []string{
 // generatedName matches the names that change with each run, deployment or rotation: a counter, a date, a hash, an
 // address, the suffix of a pod, or the number of a rotated file.
 var generatedName = regexp.MustCompile(
-	`\d{5}|\d{4}[-_./]\d\d|[0-9a-f]{8}|^ip-\d+-|-[bcdfghj-np-tv-z2-9]{5}$|\.log[-.]\w|[./]\d+\.log$`)
+	`\d{6}|\d{4}[-_./]\d\d|[0-9a-f]{8}|^ip-\d+-|-[bcdfghj-np-tv-z2-9]{5}$|\.log[-.]\w|[./]\d+\.log$`)
 
 // proposeGroups returns the labels that tell the alerts of a form apart, or nil if that is up to its query.
 func (q *Query) proposeGroups(ctx context.Context, runner Runner, interval model.Interval, f *RuleForm) []string {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
@@ -64,16 +65,12 @@ func searchesOf(expr syntax.SampleExpr, when string) (forms []RuleForm) {
 	}
 
 	t := readTable(ranges, groups)
-	if len(ranges) == 1 && t.by == nil && (when != whenBelow || len(groups) == 0) {
+	if len(ranges) == 1 && len(t.by) == 0 && (when != whenBelow || len(groups) == 0) {
 		f := plain
 		if f.When != whenBelow && f.When != whenNone {
 			f.By = append([]string{}, groups...)
 		}
-		if ranges[0].Query.Stages != nil || t.head == "*" {
-			f.Query = t.head
-			forms = append(forms, f)
-		}
-		f.Query = ranges[0].Query.String()
+		f.Query = t.head
 		forms = append(forms, f)
 	}
 	if len(tests) == 2 {
@@ -84,7 +81,13 @@ func searchesOf(expr syntax.SampleExpr, when string) (forms []RuleForm) {
 	if op != "" {
 		tests = append(tests[1:], binary(tests[0], op, literal(limit)))
 	}
-	return append(forms, plain, RuleForm{Query: t.searchWhere(tests), When: WhenWhere})
+	forms = append(forms, plain, RuleForm{Query: t.searchWhere(tests), When: WhenWhere})
+	if plain.When != when { // An absence may also be that of the lines of a metric query.
+		count := &syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: ranges[0].Query, Range: ranges[0].Range}
+		plain.Query = summing(count, groups).String()
+		forms = append(forms, plain)
+	}
+	return forms
 }
 
 // chain returns the operands of a op b op c.
@@ -98,7 +101,8 @@ func chain(expr syntax.SampleExpr, op string) []syntax.SampleExpr {
 // withoutZeros undoes tableQueries.withZeros.
 func withoutZeros(expr syntax.SampleExpr) syntax.SampleExpr {
 	count, zeros := operands(expr, "or")
-	if factor, _ := operands(zeros, "*"); isNumber(factor, 0) || (count != nil && zeros.String() == vectorOf(0).String()) {
+	factor, _ := operands(zeros, "*")
+	if isNumber(factor, 0) || (count != nil && zeros.String() == vectorOf(0).String()) {
 		return count
 	}
 	return expr
@@ -166,39 +170,68 @@ type tableText struct {
 
 func readTable(ranges []*syntax.RangeAggregation, groups []string) *tableText {
 	t := &tableText{own: map[*syntax.RangeAggregation][]string{}}
-	matchers, terms := make([][]string, len(ranges)), make([][]string, len(ranges))
-	var lines *syntax.LogQuery
+	n, staged := len(ranges), false
+	matchers, stages, terms := make([][]string, n), make([][]string, n), make([][]string, n)
 	for i, r := range ranges {
-		lines, t.by = r.Query, nil
-		if r.Unwrap != nil {
-			lines, _, _ = withoutField(lines, r.Unwrap.Label)
-		}
-		for _, label := range slices.Backward(groups) {
-			if rest, x, field := withoutField(lines, label); x != nil {
-				lines, t.by = rest, slices.Insert(t.by, 0, fieldText(field))
-			}
-		}
+		var lines *syntax.LogQuery
+		lines, t.by = selectionOf(r, groups)
 		for _, m := range lines.Matchers {
 			if !syntax.IsAllStreams(m) {
 				matchers[i] = append(matchers[i], m.String())
 			}
 		}
-		if n := len(lines.Stages); n > 0 {
-			if s, ok := lines.Stages[n-1].(*syntax.Search); ok {
-				terms[i] = typed(s.Search, s.Nodes)
+		for k, stage := range lines.Stages {
+			stages[i] = append(stages[i], stage.String())
+			s := syntax.SearchIn(stage)
+			staged = staged || s == nil || k > 0
+			if s != nil {
+				terms[i] = typed(s, s.Nodes)
 			}
 		}
 	}
 
-	selector, common := commonPrefix(matchers), commonPrefix(terms)
+	// After stages, the terms of a column are a stage of their own. Otherwise they continue those of the search.
+	selector, head := commonPrefix(matchers), commonPrefix(terms)
+	if staged {
+		head = commonPrefix(stages)
+	}
 	for i, r := range ranges {
-		t.own[r] = slices.Concat(matchers[i][len(selector):], terms[i][len(common):])
+		t.own[r] = matchers[i][len(selector):]
+		if !staged {
+			t.own[r] = slices.Concat(t.own[r], terms[i][len(head):])
+		} else if len(stages[i]) > len(head) {
+			t.own[r] = slices.Concat(t.own[r], terms[i])
+		}
+	}
+	if staged && slices.ContainsFunc(ranges[0].Query.Matchers, syntax.IsAllStreams) {
+		selector = slices.Concat([]string{syntax.AllStreams().String()}, selector)
 	}
 	if len(selector) > 0 {
-		common = slices.Concat([]string{"{" + strings.Join(selector, ", ") + "}"}, common)
+		head = slices.Concat([]string{"{" + strings.Join(selector, ", ") + "}"}, head)
 	}
-	t.head = cmp.Or(strings.Join(common, " "), "*")
+	t.head = cmp.Or(strings.Join(head, " "), "*")
 	return t
+}
+
+// selectionOf returns the query of an aggregation without the stages that a column adds, and the fields of its groups.
+func selectionOf(r *syntax.RangeAggregation, groups []string) (lines *syntax.LogQuery, by []string) {
+	lines = r.Query
+	if r.Unwrap != nil {
+		lines, _, _ = withoutField(lines, r.Unwrap.Label)
+	}
+	shorter := &syntax.LogQuery{Matchers: lines.Matchers, Stages: lines.Stages[:max(0, len(lines.Stages)-1)]}
+	if engine.DropErrors(shorter).String() == lines.String() {
+		lines = shorter
+	}
+	by = make([]string, len(groups))
+	for range min(len(groups), searchexpr.MaxGroups) { // The stages may be in any order.
+		for i, label := range groups {
+			if rest, x, field := withoutField(lines, label); x != nil && by[i] == "" {
+				lines, by[i] = rest, fieldText(field)
+			}
+		}
+	}
+	return lines, slices.DeleteFunc(by, func(field string) bool { return field == "" })
 }
 
 func commonPrefix(lists [][]string) []string {

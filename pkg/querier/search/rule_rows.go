@@ -75,6 +75,8 @@ func (q *Query) tableQueries(window time.Duration, numbers readings) (*tableQuer
 	case p.pipes.Histogram != "":
 		return nil, refusal("an alert cannot use a histogram, whose buckets change with the data: "+
 			"use an aggregate, as in | stats p95(%s)", searchexpr.Quote(p.pipes.Histogram))
+	case p.pipes.Interval > 0:
+		return nil, refusal(`an alert cannot group by time: remove the interval from "by", and use it as the window`)
 	case p.pipes.Columns == nil:
 		return nil, refusal("an alert cannot use pipes that list lines: remove them to count the lines, or use stats")
 	}
@@ -219,10 +221,11 @@ func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExp
 }
 
 // Panel returns an instant query for each aggregate of a table, with a series for only those rows that where and limit
-// keep. Their window is five minutes. It returns nil if the search keeps all its rows.
+// keep. Their window is five minutes. It returns nil if the search keeps all its rows, or has rows by time.
 func (q *Query) Panel(ctx context.Context, s Querier, interval model.Interval) (columns []Column, _ error) {
 	pipes := q.Pipes()
-	if pipes.Columns == nil || !slices.ContainsFunc(pipes.Steps, func(s searchexpr.Step) bool { return s.Sort == nil }) {
+	choosesRows := func(s searchexpr.Step) bool { return s.Sort == nil }
+	if pipes.Columns == nil || pipes.Interval > 0 || !slices.ContainsFunc(pipes.Steps, choosesRows) {
 		return nil, nil
 	}
 	numbers, err := q.readings(ctx, s, interval, "")

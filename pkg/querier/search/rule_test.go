@@ -73,6 +73,9 @@ func (a *analyst) searchWithWhere() string {
 		columns = append(columns, fmt.Sprint(text, " as c", i))
 	}
 	head := a.terms()
+	if a.IntN(3) == 0 {
+		head = a.translate(head).LogQL + a.pick(" | json", ` != "7"`, ` | logfmt | status>=300 | line_format "x"`)
+	}
 	text := head + " | stats " + strings.Join(columns, ", ") + choose(len(by) > 0, " by "+strings.Join(by, ","), "")
 	table := a.table(text)
 	for range 1 + a.IntN(2) {
@@ -137,6 +140,7 @@ func TestValueAtTheThresholdIsNotAboveIt(t *testing.T) {
 func TestRuleIsRefusedWithTheReason(t *testing.T) {
 	s := newStore(t, inMemory)
 	for reason, f := range map[string]RuleForm{
+		"group by time":     {Query: "* | stats count() by (_time:1h) | where count>1"},
 		"histogram":         {Query: "* | histogram duration"},
 		"one time range":    {Query: "id:in(a | fields id)"},
 		`"top" or "limit"`:  {Query: "* | top 3 user"},
@@ -167,7 +171,7 @@ func TestRuleOpensAsItWasEntered(t *testing.T) {
 	const ratio = "* | stats share(level>=error) by service"
 	for condition, f := range map[string]RuleForm{
 		"above 1 line in 2h":             {Query: `"a [1m]) }" -b`, When: whenAbove, Threshold: "1", By: []string{"a"}},
-		"below 3 lines in 2h":            {Query: `{a="b"} |= "x > 1"`, When: whenBelow, Threshold: "3"},
+		"below 3 lines in 2h":            {Query: `{a="b"} |= "x > 1" | json`, When: whenBelow, Threshold: "3"},
 		"no lines in 2h":                 {Query: `{a="b"} c`, When: whenNone},
 		"silent for over 90m":            {Query: "done", When: whenSilent, Threshold: "90m", By: []string{"job"}},
 		"silent for over 1h":             {Query: "* | stats last_seen() by a.b", When: whenSilent, Threshold: "1h"},

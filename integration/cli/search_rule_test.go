@@ -1,0 +1,28 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+)
+
+func TestSearchPrintsItsRule(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	sh := newShell(t, "LOKI_ADDR="+p.URL, "HOME="+t.TempDir())
+
+	text := sh.ok("search", "-rule=Slow", "-since=10m", "* | stats p95(duration) as slow by route | where slow>500ms")
+	require.Regexp(t, `alert: Slow\s+expr: .*\[10m\].* > 0.5\n`, text)
+	file := filepath.Join(t.TempDir(), "rules.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	sh.ok("rules", "check", file)
+
+	refused := sh.runIn("", "search", "-rule=Errors", "level>=error")
+	require.NotZero(t, refused.code)
+	require.Contains(t, refused.stderr, "the search has no condition")
+}
