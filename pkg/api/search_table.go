@@ -28,7 +28,7 @@ func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
 		in.fail(badRequest("limit must not be negative"))
 	}
 	if r.Form.Has("q") == r.Form.Has("sort") {
-		in.fail(badRequest("expected either the parameter q with a search, or query and sort"))
+		in.fail(badRequest("expected either the parameter q, or both parameters query and sort"))
 	}
 	if in.err != nil {
 		return in.err

@@ -137,7 +137,7 @@ const maxStages = 1000
 // compile fills in the leading filters and the stages. final is what the result and the unwrap need.
 func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Unwrap) error {
 	if len(stages) > maxStages {
-		return fmt.Errorf("the pipeline has %d stages, %d are allowed", len(stages), maxStages)
+		return fmt.Errorf("the pipeline has %d stages, but only %d are allowed", len(stages), maxStages)
 	}
 	stages = hoist(Effective(stages))
 	hints, err := p.newHints(stages, final, unwrap)

@@ -17,11 +17,11 @@ var refusals = []struct {
 	{
 		regexp.MustCompile(`^(?:\|[=~>]?|![=~])(?:[\s"]|$)`),
 		"unexpected operator",
-		"a search has no line filters: write the word, AND, OR or NOT, or put the text in double quotes",
+		"LogQL line filters need a selector: write the word, AND, OR or NOT, or put the text in double quotes",
 	},
 	{
 		regexp.MustCompile(`^(?:_time:|(?:earliest|latest)=(?:[-@]|now))`),
-		"a search has no filter for times",
+		"time filters are not supported in a search",
 		"set the time range instead",
 	},
 	{
@@ -45,7 +45,7 @@ func (p *parser) refuseForeign(text string) bool {
 // network matches a range of addresses, such as 10.0.0.0/8.
 var network = regexp.MustCompile(`^(?:\d+(?:\.\d+){3}|[[:xdigit:]:]*::)/\d{1,3}$`)
 
-const networkAdvice = "A search has no ranges of addresses: write 10.1.*, or use ip() of LogQL."
+const networkAdvice = "IP address ranges are not supported: write 10.1.*, or use ip() in LogQL."
 
 // lookalikes match a word or a value without quotes.
 var lookalikes = []struct {
@@ -58,14 +58,14 @@ var lookalikes = []struct {
 	},
 	{regexp.MustCompile(`\|(?:stats|top|histogram|sort|limit|head|fields)$|\w\|$`), "A pipe needs a space on each side of its |."},
 	{regexp.MustCompile(`\||&&|^&$`), "The operators are AND and OR, with spaces around them."},
-	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches are not fuzzy, and have no boosts."},
+	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches do not support fuzzy matching or boosts."},
 	{regexp.MustCompile(`^[^=]*\?[^=]*$|^%.*\pL$|\pL%$`), "The only wildcard is the star."},
-	{regexp.MustCompile(`\\(?:\W|$)`), "A backslash escapes nothing: put special characters in double quotes."},
+	{regexp.MustCompile(`\\(?:\W|$)`), "A backslash is not an escape character: put special characters in double quotes."},
 	{network, networkAdvice},
 	{regexp.MustCompile(`^[!=]|^-$`), "A negation is written -term or NOT term."},
 	{
 		regexp.MustCompile(`^(?:i|re|exact|seq|range|contains\w*|like|match|is(?:not)?null|exists|TERM|CASE)[(\[].`),
-		"A search has no functions: write name:value, name:*part*, name:* or name:[1 TO 5].",
+		"Searches do not support functions: write name:value, name:*part*, name:* or name:[1 TO 5].",
 	},
 }
 
@@ -104,13 +104,13 @@ func (p *parser) remarkOnWord(at Span) {
 		p.remark(at, operator, asWord+"The operator is "+operator+".")
 	case next != "" && strings.HasSuffix(word, ":") && fieldStart.FindString(word) == word:
 		at.To += strings.Index(p.Text[at.To:], next)
-		p.remark(at, word, asWord+"A field has no space after its colon.")
+		p.remark(at, word, asWord+"To match a field, remove the space after the colon.")
 	case p.terms > 1 && (sqlWord.MatchString(word) || sqlPhrase.MatchString(p.Text[at.From:])):
 		p.remark(at, "", asWord+"For a field, write name:(a OR b), name:*part*, name:* or name:[1 TO 5].")
 	case p.terms == 1 && foreignCommands[strings.ToLower(word)] != "" && likeArguments.MatchString(next):
 		p.remark(at, "", asWord+foreignCommands[strings.ToLower(word)])
 	case wildName.MatchString(word):
-		p.remark(at, "", asWord+"The name of a field has no wildcards.")
+		p.remark(at, "", asWord+"Field names cannot contain wildcards.")
 	default:
 		p.remarkOnText(at)
 	}

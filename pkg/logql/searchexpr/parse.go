@@ -64,7 +64,7 @@ func Parse(text string, offset int) (*Search, *Error) {
 // ParsePiped is Parse for a search that may have pipes and subsearches.
 func ParsePiped(text string, offset int) (*Search, *Error) {
 	tooLong := func() *Error {
-		return &Error{Offset: offset + MaxBytes, Message: fmt.Sprintf("a search has at most %d bytes", MaxBytes)}
+		return &Error{Offset: offset + MaxBytes, Message: fmt.Sprintf("a search can have at most %d bytes", MaxBytes)}
 	}
 	size := len(text) - offset // LogQL has limits of its own.
 	if size > MaxBytes+MaxFoundBytes || (size > MaxBytes && !strings.Contains(text, FoundMark)) {
@@ -95,8 +95,8 @@ func (s *Search) RefusePipes() *Error {
 	}
 	return &Error{
 		Offset:  s.Pipes.Written[0].From,
-		Message: "only a search without pipes can stand here",
-		Hint:    "logstore search runs pipes, and shows the LogQL of each column",
+		Message: "pipes are not allowed here",
+		Hint:    "remove them, or use logstore search, which also prints the LogQL of each column",
 	}
 }
 
@@ -211,7 +211,7 @@ func (p *parser) unary() *Node {
 	p.depth++
 	defer func() { p.depth-- }()
 	if p.depth > MaxDepth {
-		p.fail(from, fmt.Sprintf("a search nests at most %d levels deep", MaxDepth), "")
+		p.fail(from, fmt.Sprintf("a search can be nested at most %d levels deep", MaxDepth), "")
 	}
 
 	n := &Node{}
@@ -227,7 +227,7 @@ func (p *parser) unary() *Node {
 	case rest[0] == '(':
 		n = p.parenthesized()
 	case p.terms == MaxTerms:
-		p.fail(from, fmt.Sprintf("a search has at most %d terms", MaxTerms), "")
+		p.fail(from, fmt.Sprintf("a search can have at most %d terms", MaxTerms), "")
 	default:
 		p.terms++
 		n = p.term()
@@ -257,7 +257,7 @@ func (p *parser) parenthesized() *Node {
 	case p.rest() == "":
 		p.fail(open, "this parenthesis is not closed", quoteParentheses)
 	case p.rest()[0] == '|':
-		p.fail(p.pos, "a pipe cannot stand in parentheses", "write OR, or put text with a | in double quotes")
+		p.fail(p.pos, "a pipe is not allowed inside parentheses", "write OR, or put text with a | in double quotes")
 	case len(nodes) == 0:
 		p.fail(p.pos, "expected a term", quoteParentheses)
 	default:

@@ -38,7 +38,7 @@ var (
 	foreignPipes = byName(
 		"first take tail last offset sample", "write | limit 10, or | sort duration desc | limit 10",
 		"order reverse", pipeForms["sort"],
-		"filter search regex grep", "write the terms before the first |, or for the rows of a table | where n>=100",
+		"filter search regex grep", "to filter lines, write terms before the first |; to filter rows, | where n>=100",
 		"uniq dedup distinct field_values facets", "write | stats count() by customer, or | top 10 customer",
 		"rare", "write | stats count() as n by customer | sort n | limit 10",
 		"by wc chart tstats eventstats streamstats running_stats total_stats summarize", pipeForms["stats"],
@@ -48,8 +48,8 @@ var (
 		"count", "write | stats count()",
 		"rename copy", "name the column, as in | stats count() as n",
 		"eval math format replace line_format label_format",
-		"for a ratio write | stats share(level>=error), and for other calculations LogQL",
-		"json logfmt spath kv unpack unpack_json unpack_logfmt", "leave it out: a search finds fields without a parser",
+		"for a ratio write | stats share(level>=error), and use LogQL for other calculations",
+		"json logfmt spath kv unpack unpack_json unpack_logfmt", "remove it: a search finds fields without a parser",
 		"rex extract extract_regexp pattern regexp parse dissect grok",
 		`begin with a LogQL query that uses pattern or regexp, as in {app="a"} | pattern "<_> by <user>" | top user`,
 		"join transaction lookup append union", "write id:in(SEARCH | fields id)",
@@ -84,7 +84,7 @@ var foreignInterval = regexp.MustCompile(`(?i)^(?:span\s*=|offset\s|:\d+[smhdw]\
 
 // restHint is the hint for the text that follows a complete pipe.
 func restHint(pipe, text string) string {
-	const termsFirst = "terms that filter lines stand before the first |"
+	const termsFirst = "terms that filter lines go before the first |"
 	switch word := token.FindString(text); {
 	case pipe == "stats" && foreignInterval.MatchString(text):
 		return intervalHint

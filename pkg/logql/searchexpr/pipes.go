@@ -173,7 +173,7 @@ func (p *parser) name(hint string) string {
 // fieldName is name for a field of the lines.
 func (p *parser) fieldName(hint string) string {
 	if advice := foreignFields[p.peek()]; advice != "" {
-		p.fail(p.pos, p.peek()+" is no field here", advice)
+		p.fail(p.pos, Phrase(p.peek())+" cannot be used as a field here", advice)
 	}
 	return p.name(hint)
 }
@@ -185,7 +185,7 @@ func (p *parser) items(item func()) {
 		item()
 	}
 	if parenthesized {
-		p.expect(")", "separate the names by commas")
+		p.expect(")", "separate the names with commas")
 	}
 }
 
@@ -205,9 +205,9 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		case pipeForms[name] == "":
 			p.fail(from, unknown("pipe", word), pipeHint(name))
 		case len(out.Written) == MaxPipes:
-			p.fail(from, fmt.Sprintf("a search has at most %d pipes", MaxPipes), "")
+			p.fail(from, fmt.Sprintf("a search can have at most %d pipes", MaxPipes), "")
 		case makesTable && out.Written != nil:
-			p.fail(from, name+" must be the first pipe", "only where, sort, limit and fields can follow another pipe")
+			p.fail(from, Phrase(name)+" must be the first pipe", "only where, sort, limit and fields can follow another pipe")
 		case name == "stats":
 			p.stats(&out)
 		case name == "top":
@@ -233,7 +233,7 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		}
 
 		if !p.pipeEnded() {
-			p.fail(p.pos, "unexpected text in "+name, restHint(name, p.rest()))
+			p.fail(p.pos, "unexpected text in the "+Phrase(name)+" pipe", restHint(name, p.rest()))
 		}
 		out.Written = append(out.Written, p.since(from))
 	}
@@ -278,13 +278,14 @@ func (p *parser) fields(out *Pipes) {
 func (p *parser) linePipe(name string, from int, out *Pipes) {
 	switch {
 	case name == "where":
-		p.fail(from, "where filters the rows of a table", "to filter lines, write the comparison before the first |")
+		p.fail(from, `"where" can only follow stats, top or histogram`,
+			"to filter lines, write the comparison before the first |")
 	case out.SortBy != "" || out.Limit > 0:
-		p.fail(from, "lines are sorted directly after the search", "write | sort duration desc | limit 10")
+		p.fail(from, "lines can be sorted only once, and before any limit", "write | sort duration desc | limit 10")
 	default:
 		out.Descending = p.sortKeys(func() int {
 			if out.SortBy != "" {
-				p.fail(p.pos, "lines are sorted by one field", pipeForms[name])
+				p.fail(p.pos, "lines can be sorted by only one field", pipeForms[name])
 			}
 			out.SortBy, out.SortsByTime = TimeName, p.take(TimeName)
 			if !out.SortsByTime {
@@ -307,7 +308,7 @@ func (p *parser) step(name string, table *Pipes) Step {
 		_ = or || p.take("and") || p.take(",")
 		if len(step.Where) > 1 && or != step.Any {
 			// OR binds tighter in a search, but AND does in the where of other products.
-			p.fail(from, "where takes either AND or OR", "write | where a>1 | where b>2 OR c>3")
+			p.fail(from, `one "where" cannot mix AND and OR`, "write | where a>1 | where b>2 OR c>3")
 		}
 		step.Any = or
 		p.checkRoom(len(step.Where), "where", "comparisons")
@@ -319,7 +320,7 @@ func (p *parser) step(name string, table *Pipes) Step {
 // checkRoom fails if a pipe that has so many items cannot have another one.
 func (p *parser) checkRoom(n int, pipe, items string) {
 	if n >= MaxColumns {
-		p.fail(p.pos, fmt.Sprintf("%s has at most %d %s", pipe, MaxColumns, items), "")
+		p.fail(p.pos, fmt.Sprintf("%q can have at most %d %s", pipe, MaxColumns, items), "")
 	}
 }
 
@@ -406,7 +407,8 @@ func (p *parser) comparison(table *Pipes) Comparison {
 	case op == "" || text == "":
 		p.fail(p.pos, "expected a comparison", pipeForms["where"])
 	case isPattern:
-		p.fail(p.pos, "where compares whole values", "put text in double quotes, and patterns before the first |")
+		p.fail(p.pos, `"where" only compares whole values`,
+			"put text in double quotes, or move the pattern before the first |")
 	case table.IsTime(c.Column):
 		p.pos += len(text)
 		c.Bound = &Bound{Op: bound.Op}

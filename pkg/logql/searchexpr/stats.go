@@ -90,14 +90,14 @@ func (p *parser) groups(out *Pipes) {
 		}
 		p.checkNewName(p.since(from).From, name, out)
 		if out.By = append(out.By, name); len(out.By) > MaxGroups {
-			p.fail(from, fmt.Sprintf("a table groups by at most %d fields", MaxGroups), "")
+			p.fail(from, fmt.Sprintf("a table can be grouped by at most %d fields", MaxGroups), "")
 		}
 	})
 }
 
 func (p *parser) checkNewName(at int, name string, table *Pipes) {
 	if slices.Contains(table.Names(), name) {
-		p.fail(at, "two columns are named "+Phrase(name), "leave one out, or name it, as in: count() as n")
+		p.fail(at, "two columns are named "+Phrase(name), "remove or rename one, as in: count() as n")
 	}
 }
 

@@ -19,8 +19,8 @@ const (
 )
 
 // NeedsRange says why a subsearch or its list is refused.
-const NeedsRange = "in(SEARCH | fields FIELD) takes its values from one time range, " +
-	"so a live tail, a rule or a delete request cannot have it"
+const NeedsRange = "a subsearch, in(SEARCH | fields FIELD), takes its values from one time range, " +
+	"so it cannot be used in a live tail, a rule or a delete request"
 
 // Subsearch is a search whose result gives a term its values.
 type Subsearch struct {
@@ -95,13 +95,13 @@ func (p *parser) valuesOrSubsearch(t *Term, list, negated bool) *Node {
 	p.group, p.list = nil, false
 	switch {
 	case p.err == nil && fieldAt(within) != nil:
-		p.remark(Span{}, "", "in(…) is read as a list of values. For another search, end it with | fields NAME.")
+		p.remark(Span{}, "", "in(…) is read as a list of values. For a subsearch, end it with | fields NAME.")
 	case p.err == nil || !list:
 	case strings.Contains(within, " | "):
 		*p = before
 		return p.subsearch(t, negated) // Its error says more.
 	default:
-		p.err.Hint = strings.TrimPrefix(p.err.Hint+"; for the values of another search, "+subsearchHint, "; ")
+		p.err.Hint = strings.TrimPrefix(p.err.Hint+"; for a subsearch, "+subsearchHint, "; ")
 	}
 	return n
 }
@@ -128,7 +128,7 @@ func (p *parser) subsearch(t *Term, negated bool) *Node {
 	p.pos = len(p.Text) - len(rest)
 	switch p.Subsearches = append(p.Subsearches, sub); {
 	case len(p.Subsearches) > MaxSubsearches:
-		p.fail(t.NameSpan.From, fmt.Sprintf("a search has at most %d searches in in(…)", MaxSubsearches), "")
+		p.fail(t.NameSpan.From, fmt.Sprintf("a search can have at most %d subsearches", MaxSubsearches), "")
 	case t.Typed == "_msg" || t.Typed == "_exists_" || t.Typed == "_missing_":
 		p.fail(t.NameSpan.From, "expected the name of a field", subsearchHint)
 	}
@@ -138,11 +138,12 @@ func (p *parser) subsearch(t *Term, negated bool) *Node {
 	for more := true; more; more = sub.Anywhere && p.take(",") {
 		switch by := sub.Pipes.By; {
 		case len(sub.Fields) == MaxGroups:
-			p.fail(p.pos, fmt.Sprintf("fields has at most %d names", MaxGroups), "")
+			p.fail(p.pos, fmt.Sprintf("a subsearch can return at most %d fields", MaxGroups), "")
 		case !sub.Pipes.IsTable():
 			sub.Fields = append(sub.Fields, p.fieldName(subsearchHint))
 		case by == nil:
-			p.fail(p.pos, "this table has no groups", "write user:in(level>=error | top 3 user | fields user)")
+			p.fail(p.pos, "a subsearch can only return a grouping field, and this table has none",
+				"write user:in(level>=error | top 3 user | fields user)")
 		default:
 			from := p.pos
 			column := p.columnOf(by)
@@ -152,7 +153,7 @@ func (p *parser) subsearch(t *Term, negated bool) *Node {
 			sub.Fields = append(sub.Fields, by[column])
 		}
 	}
-	p.expect(")", "fields ends the inner search, and names one field")
+	p.expect(")", "a subsearch must end with | fields and one field name")
 	p.prose = false
 	sub.Span = Span{t.NameSpan.To, p.pos}
 	return &Node{Subsearch: sub}
@@ -205,7 +206,7 @@ func (p *parser) found(t Term) *Node {
 	p.expect("]", "put text with brackets in double quotes")
 	p.FoundBytes += p.pos - from
 	if p.foundValues += len(values); p.foundValues > MaxFoundValues {
-		p.fail(from, fmt.Sprintf("the lists of a search have at most %d values", MaxFoundValues), "")
+		p.fail(from, fmt.Sprintf("the subsearches can return at most %d values", MaxFoundValues), "")
 	}
 	if len(values) == 0 {
 		return &Node{Or: true}

@@ -146,7 +146,7 @@ func readable(text string) string {
 }
 
 func (p *parser) misplacedSearch(at token) error {
-	return p.fail(at, "invalid search: expected a stage of its own before unwrap",
+	return p.fail(at, "invalid search: "+searchLabel+" must be a stage of its own, before any unwrap",
 		`write | `+searchLabel+`=~"? user:ann -healthz", with any negation inside the quotes`)
 }
 
@@ -215,7 +215,7 @@ func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
 		case err != nil:
 			return nil, p.fail(at, "invalid name "+clip(m[2]), "")
 		case request && logline.PartNamed(name) == logline.NoPart:
-			return nil, p.fail(at, "invalid part of a request "+clip(m[2]),
+			return nil, p.fail(at, "unknown HTTP request field "+clip(m[2]),
 				"expected status, method, path, route, duration, client, user_agent, referrer or bytes")
 		}
 
@@ -237,7 +237,7 @@ func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
 		}
 		if !extract.setArgs(args) {
 			return nil, p.fail(at, "invalid arguments of "+m[1],
-				"after the name, number may have 1 to 15 as its digits, and bucket needs ascending bounds")
+				"after the field name, number takes a precision of 1 to 15 digits, and bucket takes ascending bounds")
 		}
 		return extract, nil
 	}
@@ -277,7 +277,7 @@ func HasStage(expr Expr, is func(Stage) bool) (found bool) {
 // range in which the values were found.
 func RefuseFound(expr Expr) error {
 	if HasStage(expr, hasFound) {
-		return NewError("", 0, searchexpr.NeedsRange, "name the values, or leave the term out")
+		return NewError("", 0, searchexpr.NeedsRange, "list the values instead, or remove the term")
 	}
 	return nil
 }

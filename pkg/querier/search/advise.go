@@ -177,7 +177,7 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 		return "It is read as the name of a service." + a.nameValues(test, a.labelValues(searchexpr.ServiceName))
 	case t.Kind == searchexpr.Level || test.ComparesLevels():
 		values := a.nameValues(test, a.sample(t.Typed, sampleLines, others...))
-		return "It is read as a level. A response of 5xx is an error if its request is recognised." + values
+		return "It is read as a level. HTTP 5xx responses count as errors if their format is recognized." + values
 	case !works(name + ":*"):
 		return a.explainName(t, works)
 	case test.Bounds != nil:
@@ -209,7 +209,7 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) string {
 	reading := fmt.Sprintf("%s is read as the name of a field, and no line has that field.", a.text(t.NameSpan))
 	if logline.PartNamed(t.Key) != logline.NoPart {
-		reading += " No request with this part is recognised, either."
+		reading += " It was not found in any recognized HTTP request, either."
 	}
 
 	whole := searchexpr.Span{From: t.NameSpan.From, To: t.Tests[0].To}

@@ -35,12 +35,12 @@ const (
 // doubtTexts has a sentence for each doubt, with a place for its services.
 var doubtTexts = [doubts]string{
 	unitAssumed:     "Durations without a unit are taken as milliseconds in %s.",
-	unitUnlikely:    "Durations without a unit are taken as milliseconds, which looks wrong, in %s.",
-	secondsUnlikely: "Durations without a unit are taken as seconds, which may be wrong, in %s.",
+	unitUnlikely:    "Durations without a unit are taken as milliseconds in %s, but that looks wrong.",
+	secondsUnlikely: "Durations without a unit are taken as seconds in %s, but that may be wrong.",
 	unitUnknown:     "Durations of an unknown unit are skipped in %s.",
-	onlyStep:        "The duration may be only one step of the request in %s.",
-	otherField:      "A field that may measure something else is skipped in %s.",
-	noStatedField:   "None of the newest lines has a duration in the stated field in %s.",
+	onlyStep:        "In %s, the duration may cover only one step of the request.",
+	otherField:      "In %s, a field is not used as the duration, because it may measure something else.",
+	noStatedField:   "In %s, none of the newest lines has a duration in the configured field.",
 	noDuration:      "No duration is recognised in the newest lines of %s.",
 	invalidUnit:     "An invalid unit is ignored in %s.",
 	invalidField:    "An invalid field name is ignored in %s.",

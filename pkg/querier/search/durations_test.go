@@ -88,11 +88,13 @@ func TestNotesNameOmittedServices(t *testing.T) {
 	}
 
 	require.Equal(t, []string{
-		"Durations without a unit are taken as milliseconds, which looks wrong, in caddy (duration=2.023), " +
-			"echo (latency=45000). Durations of an unknown unit are skipped in slog (latency=2023000000). " +
+		"Durations without a unit are taken as milliseconds in caddy (duration=2.023), " +
+			"echo (latency=45000), but that looks wrong. " +
+			"Durations of an unknown unit are skipped in slog (latency=2023000000). " +
 			"Durations without a unit are taken as milliseconds in lograge (duration=90.72), " +
 			"pino (responseTime=2023). To state the unit, set the label duration_unit to ns, us, ms or s.",
-		"A field that may measure something else is skipped in store (db_duration=2s). No duration is recognised " +
+		"In store (db_duration=2s), a field is not used as the duration, because it may measure something else. " +
+			"No duration is recognised " +
 			"in the newest lines of batch, uvicorn. To choose the field, set the label duration_field to its name.",
 	}, s.advise("duration>1s").Notes)
 	require.Empty(t, s.advise("service:proxy duration>1s").Notes)

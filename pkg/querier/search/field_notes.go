@@ -79,7 +79,7 @@ func (a *adviser) checkFields(p *part, taken []string) {
 			a.noteMissing(field)
 		}
 		if uses[field] >= usesFirstValue && slices.ContainsFunc(sample, hasSeveralValues) {
-			a.note("Some lines have several values of %s, and only the first counts.", searchexpr.Quote(field))
+			a.note("Some lines have several values for %q. Only the first value is used.", field)
 		}
 
 		switch {
@@ -97,11 +97,11 @@ func (a *adviser) checkFields(p *part, taken []string) {
 var foreignNames = map[string]string{"@timestamp": searchexpr.TimeName, "@message": searchexpr.MessageName}
 
 func (a *adviser) noteMissing(field string) {
-	a.note("None of these lines has the field %s.", searchexpr.Quote(field))
+	a.note("None of these lines has the field %q.", field)
 	if ours := foreignNames[field]; ours != "" {
 		a.note("Did you mean %s?", ours)
 	} else if near := nearest(field, a.names()); near != "" && near != field {
-		a.note("The name most like %s is %s.", searchexpr.Quote(field), searchexpr.Quote(near))
+		a.note("Did you mean %q?", near)
 	}
 }
 

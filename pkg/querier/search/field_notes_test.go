@@ -29,7 +29,7 @@ func TestMissingFieldGetsANoteInEachPlace(t *testing.T) {
 		"*:in(* | fields n, F)", "* | stats share(F:in(* | fields n))",
 	} {
 		notes := s.notes(strings.ReplaceAll(text, "F", "usr"))
-		assert.Contains(t, notes, "None of these lines has the field usr.", text)
+		assert.Contains(t, notes, `None of these lines has the field "usr".`, text)
 		assert.NotContains(t, strings.Join(s.notes(strings.ReplaceAll(text, "F", "user")), ""), "None", text)
 	}
 }
@@ -55,13 +55,13 @@ func TestNotesOnMisreadFields(t *testing.T) {
 		"text | stats sum(size)": `as in "2 MB"`,
 		"text size>1B":           `as in "2 MB"`,
 		"unit | sort duration":   "An invalid unit is ignored in unit (duration_unit=hours).",
-		"field duration>1s":      "in the stated field in field (duration_field=D)",
-		"zap duration>1s":        "as seconds, which may be wrong, in zap (responseTime=12.5)",
+		"field duration>1s":      "In field (duration_field=D), none of the newest lines",
+		"zap duration>1s":        "as seconds in zap (responseTime=12.5), but that may be wrong",
 		"logfmt duration>1s":     `as in "2.5 s"`,
 
 		"same | stats max(duration) as m | where m>500": "For milliseconds, write 500ms.",
 
-		"step duration<1s": "only one step of the request in step (db_duration_ms=2)",
+		"step duration<1s": "In step (db_duration_ms=2), the duration may cover only one step",
 	} {
 		assert.Contains(t, strings.Join(s.notes("service_name:"+text), "\n"), want, text)
 	}

@@ -238,7 +238,7 @@ func (c *check) checkAsText() {
 		c.suggest(whole, searchexpr.Phrase(text))
 		return
 	}
-	c.note("Some lines have %s with the value %s, but not as the field of that name. "+
+	c.note("Some lines contain %s with the value %s as plain text, not as a field. "+
 		"Search for the value alone to match them.", c.name(), searchexpr.Quote(value))
 }
 

@@ -181,8 +181,8 @@ type memoryError struct{ error }
 func (e memoryError) Unwrap() error { return e.error }
 
 func (e memoryError) Error() string {
-	return strings.Replace(e.error.Error(), engine.MemoryAdvice, "a table holds all its groups, also for top and "+
-		"limit: group by a field with fewer values, add terms, or shorten the time range", 1)
+	return strings.Replace(e.error.Error(), engine.MemoryAdvice, "a table keeps all groups in memory, even with "+
+		"top or limit: group by a field with fewer values, add terms, or shorten the time range", 1)
 }
 
 // count returns the number of lines for each combination of the values of some labels.

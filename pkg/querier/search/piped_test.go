@@ -136,17 +136,17 @@ func TestSpellingsOfPipes(t *testing.T) {
 func TestNotesOnTables(t *testing.T) {
 	s := payments(t, limits.DefaultLimits())
 	for text, want := range map[string]string{
-		"* | stats avg(took)":       "Left out: 1 line whose took is no number.",
-		"* | histogram took":        "Left out: 1 line whose took is no number.",
-		"* | sort user":             "Left out: 3 lines whose user is no number.",
-		"* | stats avg(mixed)":      "mixed has bare numbers and durations.",
-		"n:in(* | fields user)":     "1 line of the inner search",
+		"* | stats avg(took)":       `Skipped 1 line where "took" is not a number.`,
+		"* | histogram took":        `Skipped 1 line where "took" is not a number.`,
+		"* | sort user":             `Skipped 3 lines where "user" is not a number.`,
+		"* | stats avg(mixed)":      `"mixed" contains numbers without a unit and durations`,
+		"n:in(* | fields user)":     "1 line of the subsearch",
 		`filter user="ann" | top n`: `"filter" is searched for as a word`,
 		"* | fields @message":       "Did you mean _msg?",
 		`{service_name="pay"} | pattern "<first> <_>" | top frist`: "first",
-		"* | top usr":                        "None of these lines has the field usr.",
-		"n:in(* | fields usr)":               "None of these lines has the field usr.",
-		"* | stats max(n) as m | where m>1s": "m>1s takes it as milliseconds",
+		"* | top usr":                        `None of these lines has the field "usr".`,
+		"n:in(* | fields usr)":               `None of these lines has the field "usr".`,
+		"* | stats max(n) as m | where m>1s": "m>1s assumes milliseconds",
 	} {
 		assert.Contains(t, strings.Join(s.notes(text), "\n"), want, text)
 	}
@@ -198,10 +198,10 @@ func TestErrorsOfPipes(t *testing.T) {
 		`a | stats count() as errors | sort §erors`, "did you mean errors?",
 		`a | top b | §top c`, "first pipe",
 		`a | §where n>1`, "before the first |",
-		`a | limit 5 | §sort n`, "directly after",
+		`a | limit 5 | §sort n`, "sorted only once",
 		`a | sort n desc §user:ann`, "before the first |",
 		`a | limit §0`, "above 0",
-		`a | top b | where b=x b=y §or b=z`, "either AND or OR",
+		`a | top b | where b=x b=y §or b=z`, "cannot mix AND and OR",
 		`a | top b | where b=§x*`, "whole values",
 		`a | top b | where §count>1s`, "unit",
 		`* | stats max(mixed) as m | where §m>1s`, "different units",
@@ -482,7 +482,7 @@ func TestIDsAnywhere(t *testing.T) {
 			assert.Equal(t, `service,count [["api",1],["proxy",1]]`, s.cells("-"+text), name)
 		}
 		_, said, _ := s.piped(s.querier, text)
-		assert.Contains(t, said, "leaves out 1 other value")
+		assert.Contains(t, said, "skipped 1 other value")
 	}
 }
 
@@ -519,7 +519,8 @@ func TestFieldsWithSeveralValues(t *testing.T) {
 	s.add(serviceStream("a"), `{"@type":"A","type":"B","items":[{"qty":1},{"qty":50}]}`)
 	const text = "* | stats max(items.qty) as n by @type, type"
 	require.Equal(t, `@type,type,n [["A","B",1]]`, s.cells(text))
-	require.Equal(t, []string{"Some lines have several values of items.qty, and only the first counts."}, s.notes(text))
+	require.Equal(t, []string{`Some lines have several values for "items.qty". Only the first value is used.`},
+		s.notes(text))
 }
 
 func TestFieldsStayAsWritten(t *testing.T) {

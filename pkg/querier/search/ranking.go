@@ -68,8 +68,8 @@ func (r *run) firstOf(first func(n int) (engine.Streams, error)) (Result, error)
 	// One more line shows whether the result is cut.
 	lines, err := first(min(cmp.Or(r.pipes.Limit, most+1), most+1))
 	if len(lines) > most && most != r.Limit {
-		querier.Warn(r.ctx, fmt.Sprintf("the result is cut after %s (limit max_entries_limit_per_query)",
-			english.Plural(most, "line")))
+		querier.Warn(r.ctx, fmt.Sprintf("the result is cut after %s (limit max_entries_limit_per_query): "+
+			"shorten the time range, or raise that limit", english.Plural(most, "line")))
 	}
 	return Result{Lines: lines[:min(len(lines), most)], Cut: len(lines) > most}, err
 }
@@ -162,7 +162,7 @@ func (k *ranking) first(n int) (best engine.Streams, _ error) {
 			return best, nil
 		}
 		if k.score(best[n-1]) <= low {
-			return nil, querier.LimitError("cannot sort by %s: no filter tells its numbers apart", k.label)
+			return nil, querier.LimitError("cannot sort by %q: its values are too close together to be ranked", k.label)
 		}
 		if guess, err = k.estimate(k.score(best[n-1]), n+spare); err != nil {
 			return nil, err

@@ -39,24 +39,24 @@ func (q *Query) Resolve(ctx context.Context, runner Runner, interval model.Inter
 			return nil, err
 		}
 
-		found := english.Plural(len(values), "value") + " of " + strings.Join(sub.Fields, ", ")
+		found := english.Plural(len(values), "value") + ` for "` + strings.Join(sub.Fields, `", "`) + `"`
 		if list := warnings.List(); len(list) > 0 {
-			return nil, fmt.Errorf("%w: the search in in(…) has found %s, but these may not be all; try again later, or "+
+			return nil, fmt.Errorf("%w: the subsearch found %s, but some may be missing; try again later, or "+
 				"narrow it: %s", completeness.ErrIncomplete, found, strings.Join(list, "; "))
 		}
 		out.lists[sub] = sub.List(values)
 		count, size = count+len(values), size+len(out.lists[sub])
 		if count > searchexpr.MaxFoundValues || size > searchexpr.MaxFoundBytes {
-			return nil, tooManyValues(found + " with " + bytesize.Short(float64(len(out.lists[sub]))))
+			return nil, tooManyValues(found + " (" + bytesize.Short(float64(len(out.lists[sub]))) + ")")
 		}
-		advice.note("The search in in(…) finds " + found + ".")
+		advice.note("The subsearch found " + found + ".")
 	}
 	return &out, out.setLogQL()
 }
 
 func tooManyValues(found string) error {
-	return querier.LimitError("the search in in(…) finds %s, but all such lists together hold at most %s values and "+
-		"%s: shorten the time range, or add terms to the inner search",
+	return querier.LimitError("the subsearch found %s, but all subsearches together may return at most %s "+
+		"values and %s: shorten the time range, or add terms to the subsearch",
 		found, english.Grouped(searchexpr.MaxFoundValues), bytesize.Short(searchexpr.MaxFoundBytes))
 }
 
@@ -82,7 +82,8 @@ func (r *run) listOf(sub *searchexpr.Subsearch) ([]string, error) {
 		}
 	}
 	if len(noIDs) > 0 {
-		r.advice.note(fmt.Sprintf("*:in(…) looks only for IDs, and leaves out %s.%s To find such values, name the field.",
+		r.advice.note(fmt.Sprintf("*:in(…) only looks for IDs, so it skipped %s.%s To match such values, replace * "+
+			"with a field name.",
 			english.Plural(len(noIDs), "other value"), someValues(slices.Sorted(maps.Keys(noIDs)))))
 	}
 	return slices.Sorted(maps.Keys(distinct)), nil
@@ -107,8 +108,8 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 	if r.pipes.Limit > 0 {
 		listed, err := r.listLines(lines)
 		if listed.Cut {
-			return nil, querier.LimitError("the search in in(…) can take its values from at most %s (limit "+
-				"max_entries_limit_per_query): lower its limit, or leave it out", english.Plural(r.maxLines, "line"))
+			return nil, querier.LimitError("a subsearch with | limit can read at most %s (limit "+
+				"max_entries_limit_per_query): lower or remove its | limit", english.Plural(r.maxLines, "line"))
 		}
 		for _, line := range listed.Lines {
 			add(labelIn(line, label))
@@ -127,8 +128,8 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 	}
 	for i := range counts {
 		if add(counts[i].Labels.Get(label)); counts[i].Labels.IsEmpty() && len(counts) > 1 {
-			r.advice.note(fmt.Sprintf("%s is missing in %s of the inner search.",
-				searchexpr.Quote(field), english.Plural(int(counts[i].Points[0].V), "line")))
+			r.advice.note(fmt.Sprintf("The field %q is missing in %s of the subsearch.",
+				field, english.Plural(int(counts[i].Points[0].V), "line")))
 		}
 	}
 	return values, err

@@ -110,7 +110,7 @@ func (r *run) applySteps(table *Result) error {
 		}
 	}
 	if table.Groups > 0 && len(table.Rows) == 0 {
-		r.advice.note("No row passes where.")
+		r.advice.note(`No rows match the "where" condition.`)
 	}
 	return nil
 }
@@ -148,18 +148,18 @@ func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, err
 		// Such a column changes to seconds as soon as one line has a unit.
 		const unlikelySeconds = 30
 		if isDuration(field) && unit == unitSeconds && c.Bound.Value >= unlikelySeconds {
-			r.advice.note(fmt.Sprintf("In %s the number means seconds, the unit of that column. For milliseconds, "+
-				"write %sms.", r.parsed.text(c.Span), c.Text))
+			r.advice.note(fmt.Sprintf("In %s, the number means seconds, because that is the column's unit. "+
+				"For milliseconds, write %sms.", r.parsed.text(c.Span), c.Text))
 		}
 	case unit == "" && slices.Contains(r.mixed, field):
-		return nil, syntax.NewError(r.parsed.search.Text, c.From, "the numbers of this column have different units",
-			"search one service at a time, or compare before the first |")
+		return nil, syntax.NewError(r.parsed.search.Text, c.From, "the values in this column have different units",
+			"search one service at a time, or filter the lines before the first |")
 	case field == "", isTime && unit == UnitBytes, isSize && scale.Time != 0:
-		return nil, syntax.NewError(r.parsed.search.Text, c.From, "this column does not have the unit of "+c.Text,
-			"write a bare number")
+		return nil, syntax.NewError(r.parsed.search.Text, c.From, "the unit of "+c.Text+" does not fit this column",
+			"write the number without a unit")
 	case isTime && scale.Time == 0:
-		r.advice.note(fmt.Sprintf("The unit of %s is not known, so %s takes it as milliseconds.",
-			searchexpr.Quote(field), r.parsed.text(c.Span)))
+		r.advice.note(fmt.Sprintf("The unit of %q is unknown, so %s assumes milliseconds.",
+			field, r.parsed.text(c.Span)))
 	}
 	return func(row Row) bool {
 		v := row.Figures[i]

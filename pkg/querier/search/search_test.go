@@ -126,7 +126,7 @@ func TestNotesAndSuggestions(t *testing.T) {
 		{"payments", "also the name of a service", "service:payments"},
 		{"placed or failed", "The operator is OR", "placed OR failed"},
 		{"a AND b OR c", "OR binds tighter", ""},
-		{"took_ms: 7", "no space after its colon", "took_ms:7"},
+		{"took_ms: 7", "remove the space after the colon", "took_ms:7"},
 		{"http.status:400..499", "Values include 502", ""},
 		{"wait>5", "means milliseconds", ""},
 		{"n>5s", "taken as milliseconds", ""},
@@ -160,7 +160,7 @@ func TestErrors(t *testing.T) {
 		"a AND ^AND b":              "expected a term",
 		"a NOT^":                    "expected a term",
 		"a | ^json":                 "unknown pipe",
-		"a ^_time:5m":               "no filter for times",
+		"a ^_time:5m":               "time filters",
 		`{env=^} a`:                 "expected",
 		`rate({env="prod"}[1m]^`:    "expected",
 

@@ -101,8 +101,8 @@ func (r *run) fill(g *groups, i int, f figure) error {
 		return err
 	}
 	if estimated {
-		querier.Warn(r.ctx, fmt.Sprintf("the column %s is approximate, to about 1 %%, because its values do not fit "+
-			"into memory: shorten the time range for an exact one", searchexpr.Phrase(f.Name)))
+		querier.Warn(r.ctx, fmt.Sprintf("the column %s is approximate (within about 1%%), because its values do not "+
+			"fit in memory: shorten the time range for an exact result", searchexpr.Phrase(f.Name)))
 	}
 	g.set(i, vector)
 	return r.hold(g)
@@ -128,8 +128,8 @@ func (r *run) hold(g *groups) error {
 	grown := g.grown
 	g.grown = 0
 	if err := membudget.TakeInTurn(r.ctx, grown); err != nil {
-		return fmt.Errorf("cannot hold %d groups, so group by other fields or shorten the time range: %w",
-			len(g.rows), err)
+		return fmt.Errorf("not enough memory for %d groups; group by fields with fewer values, or shorten the time "+
+			"range: %w", len(g.rows), err)
 	}
 	return nil
 }

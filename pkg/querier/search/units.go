@@ -78,8 +78,7 @@ func linesByUnit(counts engine.Vector) map[string]int {
 func (r *run) unitOf(field string, counts engine.Vector) string {
 	lines := linesByUnit(counts)
 	if n := lines[searchexpr.NoNumber]; n > 0 {
-		r.advice.note(fmt.Sprintf("Left out: %s whose %s is no number.",
-			english.Plural(n, "line"), searchexpr.Quote(field)))
+		r.advice.note(fmt.Sprintf("Skipped %s where %q is not a number.", english.Plural(n, "line"), field))
 	}
 	if _, _, mixed := kindsOf(field, lines); mixed {
 		r.mixed = append(r.mixed, field)
@@ -93,9 +92,9 @@ func (a *Advice) commonUnit(field string, lines map[string]int) string {
 	if !mixed {
 		return unit
 	}
-	a.note(fmt.Sprintf("%s has %s. Durations count in seconds, sizes in bytes and bare numbers as written, "+
-		"so they may not be comparable. Search one service at a time.",
-		searchexpr.Quote(field), strings.Join(kinds, " and ")))
+	a.note(fmt.Sprintf("The field %q contains %s, so its values may not be comparable. Durations are converted to "+
+		"seconds and sizes to bytes, and other numbers stay as written. Search one service at a time.",
+		field, strings.Join(kinds, " and ")))
 	return ""
 }
 
@@ -106,7 +105,7 @@ func kindsOf(field string, lines map[string]int) (unit string, kinds []string, m
 	} else if lines[syntax.AnyUnit] > 0 {
 		unit = unitOfName(field)
 	}
-	for written, noun := range [...]string{"bare numbers", "durations", "sizes"} {
+	for written, noun := range [...]string{"numbers without a unit", "durations", "sizes"} {
 		own := searchexpr.Unit(written).String()
 		if lines[own] == 0 {
 			continue

@@ -38,17 +38,17 @@ func (q *query) pipes(
 	case pipes.Written == nil:
 		return text, false, nil
 	case q.tail:
-		return "", true, errors.New("a live tail has no end, so it cannot have pipes: leave them out")
+		return "", true, errors.New("pipes cannot be used in a live tail: remove them, or search a time range")
 	case q.parts.prefix != "":
-		return "", true, cli.Usagef("-part-path-prefix is for searches without pipes")
+		return "", true, cli.Usagef("-part-path-prefix cannot be used with pipes")
 	case !pipes.HasRows() && pipes.SortBy == "":
 		// The first lines are listed page by page, so that there may be any number of them.
 		q.limit = min(cmp.Or(q.givenLimit(), pipes.Limit), pipes.Limit)
 		q.asSearch, q.limitIsPipe = true, q.limit == pipes.Limit
 		return parsed.WithoutPipes(), false, nil
 	case q.context.wanted() || q.explain || q.stats || q.interval != 0 || q.step != 0:
-		return "", true, cli.Usagef("-A, -B, -C, -explain, -stats, -interval and -step are for queries without " +
-			"these pipes, such as the LogQL of a column")
+		return "", true, cli.Usagef("-A, -B, -C, -explain, -stats, -interval and -step cannot be used with " +
+			"these pipes: use them with the LogQL that this command prints")
 	}
 	return "", true, q.piped(ctx, io, cl, text, &pipes)
 }
@@ -60,7 +60,7 @@ func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text s
 		return err
 	}
 	if p.mode == modeTable && !pipes.HasRows() {
-		return cli.Usagef("-output=table is for tables and metric queries")
+		return cli.Usagef("-output=table only applies to tables and metric queries")
 	}
 	r := q.rangeOf(text)
 	if pipes.HasRows() || pipes.Limit > 0 {
