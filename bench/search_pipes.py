@@ -17,7 +17,7 @@ from pathlib import Path
 from dashboards import flush_and_restart, settle
 from recent import HOUR, Server, both_stores
 from stores import print_header, program
-from table_questions import ROWS, Row, pushes
+from table_questions import ROWS, WEEK_ROWS, Row, pushes
 
 Json = dict[str, typing.Any]
 
@@ -43,12 +43,12 @@ def agree(row: Row, ours: Json, theirs: list[Json]) -> bool:
     return len(our_cells) == len(their_cells) and all(map(same, our_cells, their_cells))
 
 
-def measure(ours: Server, theirs: Server, row: Row, end: int, notes: bool) -> tuple[float, float]:
+def measure(ours: Server, theirs: Server, row: Row, start: int, end: int, notes: bool) -> tuple[float, float]:
     """Returns the CPU time of logstore and of VictoriaLogs."""
     def cost(server: Server, path: str, **params: str) -> tuple[float, bytes]:
         settle(server)
         before = server.cpu_ms()
-        answer = server.call(path, start=end - HOUR, end=end, **params)
+        answer = server.call(path, start=start, end=end, **params)
         settle(server)
         return server.cpu_ms() - before, answer
 
@@ -68,21 +68,25 @@ def main(arguments: list[str]) -> None:
     parser.add_argument("--requests", type=int, default=150_000)
     parser.add_argument("--seconds", action="store_true", help="push timestamps in whole seconds")
     parser.add_argument("--notes", action="store_true", help="include the lookups for notes, as the command does")
+    parser.add_argument("--week", action="store_true", help="ask for rows by time and after pattern, over a week")
     args = parser.parse_args(arguments)
     messages = [line[:200] for line in args.messages.read_text(errors="replace").splitlines() if line]
 
     end = int(time.time()) // HOUR * HOUR
+    # A store refuses lines that are older than a week.
+    rows, span = (WEEK_ROWS, 166 * HOUR) if args.week else (ROWS, HOUR)
     with both_stores(args.logstore, args.victorialogs) as (ours, theirs):
-        for batch in pushes(end, args.requests, messages, args.seconds):
+        for batch in pushes(end, args.requests, messages, args.seconds, span):
             streams = [{"stream": labels, "values": [[str(at), line] for at, line in lines]} for labels, lines in batch]
             body = json.dumps({"streams": streams}).encode()
             ours.call("/loki/api/v1/push", body)
             theirs.call("/insert/loki/api/v1/push", body, _msg_field="msg")
         theirs.call("/internal/force_flush", b"")
         time.sleep(3)
-        unflushed = [measure(ours, theirs, row, end, args.notes) for row in ROWS]
+        unflushed = [measure(ours, theirs, row, end - span, end, args.notes) for row in rows]
         flush_and_restart(ours, theirs)
-        costs = {row.name: early + measure(ours, theirs, row, end, args.notes) for row, early in zip(ROWS, unflushed)}
+        costs = {row.name: early + measure(ours, theirs, row, end - span, end, args.notes)
+                 for row, early in zip(rows, unflushed)}
 
     print_header("CPU ms", "unflushed: logstore", "VictoriaLogs", "flushed: logstore", "VictoriaLogs")
     for name, figures in (costs | {"all": tuple(map(sum, zip(*costs.values())))}).items():

@@ -47,13 +47,14 @@ def lines_of(rng: random.Random, at: int, requests: int, message: str) -> dict[s
     }
 
 
-def pushes(end: int, requests: int, messages: list[str], whole_seconds: bool = False) -> Iterator[Streams]:
-    """Yields the batches of the hour before a second. Agents cut their batches within a second."""
+def pushes(end: int, requests: int, messages: list[str], whole_seconds: bool = False,
+           span: int = HOUR) -> Iterator[Streams]:
+    """Yields the batches of the span before a second. Agents cut their batches within a second."""
     rng, batch = random.Random(1), 517 if whole_seconds else 2000
     for first in range(0, requests, batch):
         streams = collections.defaultdict(list)
         for i in range(first, min(first + batch, requests)):
-            at = (end - HOUR) * SECOND + i * (HOUR * SECOND // requests) + rng.randrange(1, 1000)
+            at = (end - span) * SECOND + i * (span * SECOND // requests) + rng.randrange(1, 1000)
             for service, line in lines_of(rng, at, requests, messages[i % len(messages)]).items():
                 streams[service, i % PODS].append((at - at % SECOND * whole_seconds, line))
         yield [({"service_name": name, "pod": str(pod)}, entries) for (name, pod), entries in streams.items()]

@@ -24,7 +24,7 @@ func TestTablesByExample(t *testing.T) {
 	run(strings.Split(page, "```")[1])
 
 	examples := regexp.MustCompile("\n\\$ logstore search (.*)\n([^`]*)```").FindAllStringSubmatch(page, -1)
-	require.Len(t, examples, 5)
+	require.Len(t, examples, 11)
 	require.Contains(t, documents(t)["README.md"], examples[0][0])
 	for _, example := range examples {
 		require.Equal(t, example[2], run("logstore search -quiet -output=table "+example[1]))

@@ -41,11 +41,11 @@ type policyStore struct {
 	at  time.Time
 }
 
-func newPolicyStore(t *testing.T) *policyStore {
+func newPolicyStore(t *testing.T, flags ...string) *policyStore {
 	s := &policyStore{T: t, dir: t.TempDir(), at: time.Now().Add(-10 * time.Minute).Truncate(time.Minute)}
 	s.writeUsers("dev")
 	harness.WriteFile(t, s.dir, "logstore.yaml", policyConfig)
-	s.p = harness.NewProcess(t, s.dir, "-config.file=logstore.yaml")
+	s.p = harness.NewProcess(t, s.dir, append(flags, "-config.file=logstore.yaml")...)
 	s.p.Start()
 	s.push("acme", "dev", s.at)
 	s.push("twin", "dev", s.at)
