@@ -103,3 +103,10 @@ ROWS = [
         f'{PROXY} | extract " request_id=<id>" | filter id:in({API} level:=error | fields request_id){METHOD}'
         " | stats by (method) count()"),
 ]
+PATTERN = """`<_>] "<verb> <_>" <_> <size> <_>`"""
+WEEK_ROWS = [
+    Row("errors per hour", "service:api level>=error | stats count() by _time:1h",
+        API + " level:=error | stats by (_time:1h) count()"),
+    Row("a table after pattern", f"{PROXY} | pattern {PATTERN} | stats count(), sum(size) by verb",
+        f"{PROXY} | extract {PATTERN} | stats by (verb) count(), sum(size)"),
+]
