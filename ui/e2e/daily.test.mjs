@@ -199,12 +199,21 @@ test('the slowest lines are those of the whole range, and can be opened', async 
   await explore('.+');
   await page.getByLabel('Sort by').selectOption('duration');
   await page.getByText('The 100 lines with the highest duration').waitFor();
+  assert.deepEqual(await numbers(), slowest);
+  // In an older link, the name meant only the field of access logs.
+  await open(page, find('{service_name=~".+"}', { from, to, top: 'duration' }));
+  await page.getByText('The 100 lines with the highest').waitFor();
   const durations = requests.map((request) => request.seconds).sort((a, b) => b - a);
   assert.deepEqual(
     await listed('.cell'),
     durations.slice(0, 100).map((value) => value.toFixed(3)),
   );
 });
+
+async function addColumn(label, option, name) {
+  await page.getByLabel(label).selectOption(option);
+  await page.getByRole('button', { name: `Remove the column ${name}` }).waitFor();
+}
 
 test('a table has counts and percentiles of its groups, and a row filters', async () => {
   await explore('orders');
@@ -213,13 +222,16 @@ test('a table has counts and percentiles of its groups, and a row filters', asyn
   await page.getByRole('button', { name: 'Remove the grouping by zone' }).waitFor();
   await page.getByLabel('Group by').selectOption('route');
   await page.getByRole('button', { name: 'Remove the grouping by route' }).waitFor();
-  await page.getByLabel('Percentiles of').selectOption('took');
-  await page.locator('.groups th').getByRole('button', { name: 'Maximum' }).click();
+  await addColumn('Percentiles of', 'took', 'p99(took)');
+  await addColumn('Function', 'Maximum of took', 'max(took)');
+  await addColumn('Function', 'Sum of took', 'sum(took)');
+  await addColumn('Function', 'Average of took', 'avg(took)');
+  await page.locator('.groups th').getByRole('button', { name: /^max/ }).click();
   const rows = groups(orders, ({ zone, route }) => `${zone} ${route}`)
     .map(([name, all]) => ({ name, values: all.map(({ ms }) => ms / 1000) }))
     .sort((a, b) => Math.max(...b.values) - Math.max(...a.values));
   const want = rows.map(({ name, values }) =>
-    [name, values.length, ...[...figures(values), sum(values)].map(seconds)].join(' '),
+    [name, values.length, ...[...figures(values).slice(1), sum(values), figures(values)[0]].map(seconds)].join(' '),
   );
   await shows('.groups tbody tr', want);
   await page.reload();
@@ -237,17 +249,15 @@ test('the table in a link of 0.11.0 shows which address sends most, and ranks al
   const good = requests.filter(({ status }) => status < 500).length;
   await shows('.lvl', [`error${requests.length - good}`, `1xx–4xx${count(good)}`]);
   const clients = groups(requests, ({ client }) => client);
-  await page.getByText(`Showing 200 of ${clients.length} groups: those with the highest count.`).waitFor();
+  await page.getByText(`200 of ${clients.length} groups`).waitFor();
   await shows('.groups tbody tr', ['203.0.113.7 300']);
-  await page.getByLabel('Percentiles of').selectOption('bytes');
-  await page.locator('.groups th').getByRole('button', { name: 'Maximum' }).click();
-  await page.getByText('those with the highest maximum').waitFor();
+  await open(page, find('service:nginx', { from, to, tab: 'table', by: 'client', of: 'bytes', sort: '-max' }));
   const rows = clients
     .map(([name, all]) => ({ name, values: all.map((request) => request.bytes) }))
     .sort((a, b) => b.values.at(-1) - a.values.at(-1));
   const text = ({ name, values }) => [name, values.length, ...[...figures(values), sum(values)].map(bytes)].join(' ');
   await shows('.groups tbody tr', rows.slice(0, 200).map(text));
-  await page.locator('.groups th').getByRole('button', { name: 'Maximum' }).click();
+  await page.locator('.groups th').getByRole('button', { name: /^max/ }).click();
   await shows('.groups tbody tr', rows.toReversed().slice(0, 200).map(text));
   await page.locator('.groups tbody tr').first().click();
   await summary(rows.at(-1).values.length);

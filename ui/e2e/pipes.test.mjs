@@ -112,7 +112,10 @@ test('the share of errors by customer, its file, its panel and its lines', async
   assert.equal(typed(), 'service:api | stats count(), share(level>=error) by customer | sort count() desc');
   assert.equal(clicks, 3);
 
-  await page.locator('.groups th').getByRole('button', { name: 'share' }).click();
+  await page
+    .locator('.groups th')
+    .getByRole('button', { name: /^share/ })
+    .click();
   await becomes(async () => (await rows())[0], 'globex 592 51.4 %');
   assert.deepEqual(await downloaded(), [
     'customer,count(),share(level>=error)',
@@ -220,8 +223,8 @@ test('more groups than a query returns are ranked, drawn and downloaded', async 
   await begin('service:api | stats count() by user');
   await page.getByText('200 of 700 groups').waitFor();
   assert.equal((await downloaded()).length, 701);
-  await page.locator('.groups th').getByRole('button', { name: 'user' }).click();
-  await page.locator('.groups th[aria-sort=ascending] button').click();
+  await page.locator('.groups th').getByRole('button', { name: /^user/ }).click();
+  await page.locator('.groups th[aria-sort=ascending] button:first-child').click();
   await becomes(async () => (await rows())[0], 'u99 4');
   await button('Chart').click();
   await page.getByText('The chart shows only the first 50 groups.').waitFor();
@@ -241,7 +244,7 @@ test('a table asks only for itself, takes clicks while it loads, and outlasts ta
   const note = (request) => /detected_fields|\/labels/.test(request.url()) && again.push(request.url());
   page.on('request', note);
   await choose('Group by', 'customer');
-  await button('Remove the grouping by customer').waitFor();
+  await input('Group by').locator('[value=customer]').waitFor({ state: 'detached' });
   await choose('Function', 'Share of errors');
   release();
   const first = async () => (await rows())[0];

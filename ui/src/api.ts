@@ -1,5 +1,6 @@
 // The HTTP API of the store, as the page uses it. Paths are Loki's, and logstore's own under /logstore/.
 import { ns } from './instants';
+import { zoneName } from './zone';
 
 // base is the path prefix under which the server stands: the page itself is at <base>/ui/.
 export const base = location.pathname.replace(/\/ui(\/.*)?$/, '');
@@ -164,13 +165,13 @@ export function flatten(streams: { stream: Labels; values: [string, string, Entr
 }
 
 // Translation is what the store makes of a search: its LogQL, what it assumed, corrected searches, and the top-level
-// terms, which all must match.
-export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[]; highlights?: string[]; focus?: string[]; pipes?: Pipes }
+// terms, which all must match. If it is staged, its only term is a log query with stages.
+export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[]; highlights?: string[]; focus?: string[]; staged?: boolean; pipes?: Pipes }
 
 // Pipes are those of a search, taken apart; see Description in pkg/querier/search. Their LogQL has a window of 5m.
 export interface Pipes {
-  text: string; groups: Column[]; figures: Figure[]; count?: string; steps: { text: string; columns: string[]; descending?: boolean }[];
-  histogram?: string; sort_by?: string; descending?: boolean; limit?: number; resolved?: string;
+  text: string; groups: (Column & { text?: string })[]; figures: Figure[]; count?: string; steps: { text: string; columns: string[]; descending?: boolean }[];
+  histogram?: string; sort_by?: string; descending?: boolean; limit?: number; resolved?: string; fields?: string[];
 }
 export interface Column { name: string; unit: string; logql?: string; label?: string }
 export interface Figure extends Column { logql: string; text: string; field?: string }
@@ -182,12 +183,13 @@ export const translate = (q: string, start: number, end: number, signal?: AbortS
 export interface Times { start: number; end: number }
 export type Cell = string | number | null;
 
-// Table is the result of pipes: columns and rows, or entries. groups counts the rows before where and limit.
-export interface Table { columns: Column[]; rows: Cell[][]; groups: number; entries: Entry[]; cut: boolean; notes: string[]; warnings: string[] }
+// Table is the result of pipes: columns and rows, or entries. groups counts the rows before where and limit. intervals has the
+// start and the end, in nanoseconds, for each cell of a grouping by time.
+export interface Table { columns: Column[]; rows: Cell[][]; groups: number; intervals?: Record<string, string[]>; entries: Entry[]; cut: boolean; notes: string[]; warnings: string[] }
 
-// searchTable runs a search with its pipes, or has the store sort the lines of LogQL.
+// searchTable runs a search with its pipes.
 export async function searchTable(params: Params, { start, end }: Times, signal?: AbortSignal, tags = 'Source=ui'): Promise<Table> {
-  const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end), lookups: 'false' }, { signal, headers: lineHeaders(tags) });
+  const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end), tz: zoneName(), lookups: 'false' }, { signal, headers: lineHeaders(tags) });
   const { lines = [], ...found } = await res.json();
   const entries = (lines as Parameters<typeof flatten>[0]).flatMap((line) => flatten([line], true));
   return { columns: [], rows: [], groups: 0, warnings: [], ...found, entries: entries.map((entry, i) => ({ ...entry, id: `${entry.ts}#${i}` })) };

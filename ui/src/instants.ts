@@ -9,12 +9,14 @@ const isLate = (at: number) => at % 1 === nanosecond;
 export const ns = (at: number | string) =>
   typeof at === 'string' ? at : `${Math.round(at)}00000${isLate(at) ? 1 : 0}`;
 
+// fromNs is the inverse of ns.
+export const fromNs = (text: string) => Number(text.slice(0, -6)) + (text.endsWith('000001') ? nanosecond : 0);
+
 // inAddress is the text of a time in an address.
 export const inAddress = (at: number) => (isLate(at) ? ns(at) : String(at));
 
 // fromAddress is the inverse of inAddress.
-export const fromAddress = (text: string) =>
-  /^\d{12,}000001$/.test(text) ? Number(text.slice(0, -6)) + nanosecond : Number(text);
+export const fromAddress = (text: string) => (/^\d{12,}000001$/.test(text) ? fromNs(text) : Number(text));
 
 // snapped rounds a time to a millisecond, and keeps the nanosecond after one.
 export const snapped = (at: number) => (isLate(at) ? at : Math.round(at));

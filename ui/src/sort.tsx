@@ -25,16 +25,18 @@ interface Props {
   class: string;
   title?: string;
   children: string;
+  after?: preact.ComponentChildren;
 }
 
 // SortHead is the head of a column. A click sorts by the column, and the next click reverses the order.
-export function SortHead({ sort: { by, down, set = setSort }, column, children, ...attributes }: Props) {
+export function SortHead({ sort: { by, down, set = setSort }, column, children, after, ...attributes }: Props) {
   const nextDown = by === column ? !down : attributes.class.split(' ').includes('num');
   return (
     <th {...attributes} aria-sort={by !== column ? 'none' : down ? 'descending' : 'ascending'}>
       <button type="button" onClick={() => set(column, nextDown)}>
         {children}
       </button>
+      {after}
     </th>
   );
 }

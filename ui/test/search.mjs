@@ -4,7 +4,7 @@ import { source } from '../e2e/source.mjs';
 
 const { isSearch } = await source('search/terms.ts');
 const { termOf } = await source('search/write.ts');
-const { levelsOf, withLevels, withoutTerm, withTerm, withWorseLevels } = await source('search/refine.ts');
+const { levelsOf, withLevels, withoutTerm, withPipes, withTerm, withWorseLevels } = await source('search/refine.ts');
 const { correct } = await source('explore/editor/correct.ts');
 const { withoutIds } = await source('explore/fields/clicks.ts');
 
@@ -131,4 +131,22 @@ test('a chart leaves out the ID that a search has followed', () => {
   const id = '4bf92f3577b34da6a3ce929d0e0e4736';
   const inAttributes = `| regexp "(?P<in_text>(?i)${id})" | in_text!="" or trace_id=~"(?i).*${id}.*" | drop in_text`;
   for (const stages of [`|~ "(?i)${id}"`, inAttributes]) assert.equal(withoutIds(`{a="b"} ${stages}`), '{a="b"}');
+});
+
+test('pipes make a search of any log query, but labels with their names do not', () => {
+  for (const pipes of ['stats count()', 'top 3 a', 'head', 'fields a', 'limit 1', 'sort a']) {
+    assert.ok(isSearch(`{a="b"} |= "#" | json | ${pipes}`), pipes);
+  }
+  for (const stages of [
+    '| limit > 10',
+    '| top="x"',
+    '| fields!~"x"',
+    '|= `| top 3 a`',
+    '# | limit 1',
+    '| sort_key=1',
+  ]) {
+    assert.ok(!isSearch(`{a="b"} | json ${stages}`), stages);
+  }
+  assert.equal(withPipes(['{a="b"} | json # all'], 'top a'), '{a="b"} | json # all\n| top a');
+  assert.equal(withPipes(['issue', '#12'], 'top a'), 'issue #12 | top a');
 });

@@ -23,7 +23,7 @@ test('a saved query keeps its table', async () => {
   await save('Slow shops', 'for the team');
   await reopen('Slow shops');
   await showing('.groups td:first-child', ['south', 'north']);
-  await showing('.groups [aria-sort=descending]', ['p95']);
+  await showing('.groups [aria-sort=descending]', ['p95(took_ms)']);
 });
 
 test('a saved query keeps its rows, whatever the browser remembers', async () => {

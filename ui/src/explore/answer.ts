@@ -3,7 +3,7 @@ import { translate, LokiError, queryRange, searchTable, type Figure, type QueryP
 import { isMetric, logPart, withWindow } from '../logql';
 import { chartable, fieldsOf, chosen, isTable, loadChart } from '../search/pipes';
 import { isPipe, levelsOf, logqlOf, searchOf, withLevels, withPipes, type Search } from '../search/refine';
-import { isSearch } from '../search/terms';
+import { firstPipe, isSearch } from '../search/terms';
 import { remember } from '../store';
 import { exactRange, niceStep, resolveRange, untilNow } from '../time';
 import { understood } from '../when';
@@ -42,7 +42,8 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
     if (!query.trim()) { setShown(null); return; }
     const again = lastBeat.current !== beat, known = here.shown;
     lastBeat.current = beat;
-    const hasSameLines = shown?.search && shown.range === `${range.from} ${range.to}` && `${query} |`.startsWith(`${withPipes(shown.search.terms)} |`);
+    const source = shown?.search ? withPipes(shown.search.terms) : shown?.typed ?? '', rest = query.slice(source.length);
+    const hasSameLines = shown?.range === `${range.from} ${range.to}` && query.startsWith(source) && (rest ? firstPipe(rest) === 1 : shown.search);
     const before = clicked.current && hasSameLines ? shown : null;
     clicked.current = false;
     const abort = new AbortController();
@@ -93,7 +94,7 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
     if (!log) { tell({ bars: null }); return; }
     tell({ running: true });
     // The legend has all levels, also those that its own filter hides.
-    const all = search?.terms.some(levelsOf) ? logqlOf(withLevels(search.terms.filter((term) => !isPipe(term)), []), start, end, signal) : Promise.resolve(search ? log : allLevels(log));
+    const all = search?.terms.some(levelsOf) ? logqlOf(withLevels(search.terms.filter((term) => !isPipe(term)), []), start, end, signal) : Promise.resolve(search && !search.staged ? log : allLevels(log));
     all.then((lines) => loadBars(lines, start, end, step, `Source=logvolhist,${tag}`, signal, (bars) => tell({ bars }))).then(
       (bars) => tell({ bars, running: false }),
       (e) => tell({ bars: counts.bars ?? null, ...(!signal.aborted && { error: e.message, running: false }) }),

@@ -4,7 +4,7 @@ import { LineFilter, PipelineStage } from '@grafana/lezer-logql';
 import { isMetric, logPart, parse } from '../logql';
 import { Nearest } from '../nearest';
 import { Restricted } from '../parts';
-import { hasSubsearch, logqlOf, withoutTerm, withPipes } from '../search/refine';
+import { hasSubsearch, logqlOf, withLog, withoutTerm, withPipes } from '../search/refine';
 import { spanText } from '../span';
 import type { Range } from '../time';
 import { plural } from '../units';
@@ -55,10 +55,11 @@ interface Props { shown: Shown; run: (query: string) => void; move: (r: Range) =
 // Empty says what is there instead of what was asked for, one click away.
 export function Empty({ shown: { tag, typed, asked, query, search, start, end }, run, move }: Props) {
   const metric = isMetric(asked), time = spanText(end - start);
-  const others = search ? search.terms.slice(-mostTerms).map((term): Wider => [term, withoutTerm(search.terms, term)]) : withoutLastStage(asked);
+  const log = search ? search.staged && search.terms[0] : asked;
+  const others = !log ? search!.terms.slice(-mostTerms).map((term): Wider => [term, withoutTerm(search!.terms, term)]) : withoutLastStage(log).map(([stage, rest]): Wider => [stage, withLog(search, rest)]);
   // The store corrects searches, and the page corrects LogQL.
-  const own = useLoad(async () => ({ typed, found: search ? null : await (await import('./editor/correct')).suggest(asked, start, end) }), [typed, start, end]).data;
-  const meant = search?.suggestions.map((query) => ({ query, changes: [query] })) ?? (own?.typed === typed && own.found ? [own.found] : []);
+  const own = useLoad(async () => ({ typed, found: log && await (await import('./editor/correct')).suggest(log, start, end) }), [typed, start, end]).data;
+  const meant = own?.typed === typed && own.found ? [{ ...own.found, query: withLog(search, own.found.query) }] : search?.suggestions.map((query) => ({ query, changes: [query] })) ?? [];
   return (
     <div class="empty">
       <h2>{metric ? 'No data' : 'No matching lines'}</h2>

@@ -9,13 +9,14 @@ import { Notice } from '../parts';
 import { copy } from '../saved/copy';
 import { rowsOf, rowsParam } from '../saved/view';
 import { Chips } from '../search/chips';
-import { hasSubsearch, isPipe, needsRange, withPipes, withTerm } from '../search/refine';
+import { hasSubsearch, isPipe, needsRange, withLog, withPipes, withTerm } from '../search/refine';
 import { isSearch } from '../search/terms';
-import { phrase, termOf } from '../search/write';
+import { nameText, phrase, termOf } from '../search/write';
 import { loadSettings, saveSettings, type Settings } from '../store';
 import { nsToMs, resolveRange } from '../time';
 import { amend, param, place as currentPlace, type Place } from '../url';
 import { visit } from '../visit';
+import { useZone } from '../zone';
 import { useAnswer } from './answer';
 import { Context, useContextLines } from './lines/context';
 import { DownloadNotice, useDownload } from './lines/downloadall';
@@ -39,7 +40,6 @@ import { previews } from './editor/previews';
 import { Progress } from './progress';
 import { QueryBar, refreshSeconds } from './editor/querybar';
 import { Results } from './results';
-import { showLargest } from './table/address';
 import { idsIn, traceQuery } from './trace/query';
 import { Welcome } from './welcome';
 import './explore.css';
@@ -78,7 +78,6 @@ export function Explore({ place }: { place: Place }) {
   const around = useContextLines(asked.around, asked.at), context = asked.around !== '';
   const [copied, setCopied] = useState('');
   const lastPipes = useRef({ lines: '', table: 'stats count()' });
-  const [sorted, setSorted] = useState<Entry[]>();
   const times = comparedBy(place), compared = times && shown?.search?.text === times.query ? { ...times, query: shown.asked } : times;
 
   // Another place ends what came in live, also if it is the same query. These names of old addresses open what they showed.
@@ -102,6 +101,8 @@ export function Explore({ place }: { place: Place }) {
     return () => room.removeEventListener('change', on);
   }, []);
   useEffect(() => keepRange(range), [range.from, range.to]);
+  // Days begin at another time in another zone.
+  useEffect(() => { if (shown?.table?.intervals) setBeat(beat + 1); }, [useZone()]);
   const idle = running === null && !live.state && !context;
   useEffect(() => {
     if (!every || !idle) return;
@@ -136,14 +137,14 @@ export function Explore({ place }: { place: Place }) {
     amend({ cols: next.columns.join(','), rows: rows && rowsParam(next) });
   };
   const column = (name: string) => change({ columns: settings.columns.includes(name) ? settings.columns.filter((c) => c !== name) : [...settings.columns, name] });
-  const shownQuery = live.state ? live.query : shown?.asked ?? search?.logql ?? (isSearch(query) ? '' : query);
+  const shownQuery = live.state ? live.query : (shown?.search?.staged ? shown.search.terms[0] : shown?.asked) ?? search?.logql ?? (isSearch(query) ? '' : query);
   // Clicks add terms to a search, and start one in an empty bar.
-  const terms = search?.terms ?? (shownQuery ? null : []), show = (q: string) => run(q, { tab: 'lines' });
+  const searched = search?.staged ? undefined : search?.terms, source = search?.terms ?? [shownQuery.trim()];
+  const terms = searched ?? (shownQuery ? null : []), show = (q: string) => run(q, { tab: 'lines' });
   const acts: Acts = {
     query: shownQuery, apply: (turn) => show(turn(shownQuery)), follow: (id) => show(phrase(id)), columns: settings.columns, column,
-    filter: (op, by, prepare = (q) => q) => show(terms ? withTerm(terms, ...[by].flat().map((one) => termOf(op, one))) : [by].flat().reduce<string>((q, one) => filtered(q, op, one), prepare(shownQuery))),
-    terms: search?.terms, pipe: (pipes, tab = 'lines', own = terms!) => run(withPipes(own, pipes), { tab, column: '' }),
-    sortBy: (id, name) => (search ? acts.pipe(`sort ${name} desc`) : showLargest(id)),
+    filter: (op, by, prepare = (q) => q) => show(terms ? withTerm(terms, termOf(op, by)) : withLog(search, filtered(prepare(source[0]), op, by))),
+    terms: searched, source, pipe: (pipes, tab = 'lines', own = source) => run(withPipes(own, pipes), { tab, column: '' }),
     adds: (op, by) => (terms ? termOf(op, by) : stage(shownQuery, op, by)),
   };
   const say = (what: string) => { setCopied(what); setTimeout(() => setCopied(''), 4000); };
@@ -173,7 +174,7 @@ export function Explore({ place }: { place: Place }) {
   const leaveTrace = () => leave({ trace: '' }), leaveContext = () => leave({ around: '' });
   const changed = (from: number, to: number) => openChanged({ query: search && hasSubsearch(shownQuery) ? search.text : logPart(shownQuery) ?? shownQuery, from, to });
 
-  const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : sorted ?? shown?.answer.entries ?? [];
+  const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : shown?.answer.entries ?? [];
   const step = (by: number) => { const i = list.findIndex((e) => e.id === open?.id), e = list[i + by]; if (i >= 0 && e) setOpen(e); };
   const close = () => { if (panel) setPanel(''); else if (open) setOpen(null); else if (context) leaveContext(); else if (trace) leaveTrace(); else if (compared) closeChanged(); else if (side && !wide()) setSide(false); else return false; };
   const first = () => document.querySelector<HTMLElement>('.virtual .mark[tabindex="0"]')?.focus();
@@ -184,7 +185,7 @@ export function Explore({ place }: { place: Place }) {
   });
 
   const now = shown ?? resolveRange(range), find = useMemo(() => matcher(shownQuery), [shownQuery]);
-  const view = { settings, change, open: open?.id ?? '', show: (e: Entry) => { setPanel(''); setOpen(open?.id === e.id ? null : e); } };
+  const view = { settings, change, sortBy: (name: string) => acts.pipe(`sort ${nameText(name)} desc`), open: open?.id ?? '', show: (e: Entry) => { setPanel(''); setOpen(open?.id === e.id ? null : e); } };
   const stale = !!shown && (!!fault || shown.typed !== query), metric = shown?.answer.kind === 'series' && !live.state && !context;
   // A range that is too long fails every request, and one message is enough.
   const tooLong = !!longestRange(fault?.message);
@@ -195,7 +196,7 @@ export function Explore({ place }: { place: Place }) {
     <main class="logs" {...preview}>
       <h1 class="unseen">Search logs</h1>
       <QueryBar asked={asked} piped={search?.pipes && search.text === query ? { search, columns } : undefined} logql={!isSearch(query) ? query : translated?.text === query ? translated.logql : ''} fault={fault} blank={blank} live={live} every={every} refresh={(seconds) => amend({ every: String(seconds || '') })} recent={recent} setRecent={setRecent} typed={typed} run={run} startLive={startLive} help={() => setPanel(panel === 'help' ? '' : 'help')} helps={panel === 'help'} settings={settings} />
-      {search && !tooLong && <Chips search={live.state ? { ...search, terms: search.terms.filter((term) => !isPipe(term)) } : search} columns={columns} suggests={!!(list.length || shown?.table?.groups || shown?.answer.series.length)} run={run} />}
+      {search && !tooLong && <Chips search={live.state ? { ...search, terms: search.terms.filter((term) => !isPipe(term)) } : search} columns={columns} suggests={!!(list.length || shown?.table?.groups || shown?.table?.rows.length || shown?.answer.series.length)} run={run} />}
       {running && <Progress key={running.tag} run={running} />}
       {fault && <FaultNotice fault={fault} range={range} run={run} />}
       {shown?.answer.warnings.map((w) => <Notice kind="odd" key={w} label="Retry" act={() => setBeat(beat + 1)}>{w}</Notice>)}
@@ -207,7 +208,7 @@ export function Explore({ place }: { place: Place }) {
         <section class="results" aria-label="Results" tabIndex={-1}>
           {live.state ? <Live live={live} {...view} /> : context ? <Context key={asked.at} context={around} origin={origin.current} list={{ ...view, query: shownQuery }} choose={(q) => to({ around: q }, true)} close={leaveContext} />
             : shown?.trace ? <TraceView ids={idsIn(shown.query, shown.trace)} entries={shown.answer.entries} cut={shown.left} current={open?.ts ?? asked.marked} show={view.show} back={leaveTrace} run={run} />
-              : shown ? <Results latest={search} lastPipes={lastPipes.current} acts={acts} listed={setSorted} asked={asked} shown={shown} stale={stale} bars={bars} more={more} to={to} run={run} changed={changed} compared={compared} download={download} stats={() => { setOpen(null); setPanel('stats'); }} fields={() => setSide(true)} {...view} />
+              : shown ? <Results latest={search} lastPipes={lastPipes.current} acts={acts} asked={asked} shown={shown} stale={stale} bars={bars} more={more} to={to} run={run} changed={changed} compared={compared} download={download} stats={() => { setOpen(null); setPanel('stats'); }} fields={() => setSide(true)} {...view} />
                 : running ? <Waiting rows={16} /> : !query && !tooLong && <Welcome range={range} run={run} move={(range) => to({ range })} fail={setError} />}
         </section>
         {panel === 'help' ? <Help query={query} run={run} close={() => setPanel('')} /> : panel === 'stats' && shown ? <StatsPanel shown={shown} close={() => setPanel('')} />

@@ -11,6 +11,7 @@ import { copy } from '../saved/copy';
 import { grafanaPanel } from '../saved/export';
 import { isTable } from '../search/pipes';
 import { type Search, withPipes } from '../search/refine';
+import { nameText } from '../search/write';
 import type { Settings } from '../store';
 import { count, plural, seconds } from '../units';
 import type { Shown } from './shown';
@@ -21,17 +22,17 @@ import { Histogram } from './charts/histogram';
 import { rise } from './charts/rise';
 import { download } from './lines/download';
 import type { Download } from './lines/downloadall';
-import { isNumber, partOfRequest, pipeName } from './fields/catalogue';
+import { isNumber, partOfRequest, pipeName, reading } from './fields/catalogue';
 import type { Acts } from './fields/choices';
-import { FieldPick, useFields } from './fields/fieldpick';
+import { FieldPick, useFields, whenKnown } from './fields/fieldpick';
 import { legendOf, turned } from './fields/levels';
 import { LogList } from './lines/loglist';
 import { Waiting } from './load';
 import { Patterns, patternsText, usePatterns } from './patterns';
 import { Pick } from './pick';
 import { Save } from './lines/tools';
-import { showLargest, view } from './table/address';
-import { Sorted, SortedList } from './table/sorted';
+import { isOldLink, upgradeLink } from './table/oldlink';
+import { SortedList } from './table/sorted';
 import { wholeRequests } from './trace/requests';
 
 interface Props {
@@ -40,12 +41,11 @@ interface Props {
   changed: (start: number, end: number) => void; compared: Compared | null; stats: () => void; fields: () => void; download: Download;
   // latest is the search in the bar, whose answer may still be loading. lastPipes has the pipes that each tab had last.
   latest: Search | null; lastPipes: { lines: string; table: string };
-  acts: Acts; listed: (entries?: Entry[]) => void;
+  acts: Acts;
 }
 
 // The code for tables, empty results, charts and comparisons comes with the first one.
-const Table = later(() => import('./table/table').then((m) => m.Table));
-const PipedTable = later(() => import('./table/table').then((m) => m.PipedTable));
+const PipedTable = later(() => import('./table/piped').then((m) => m.PipedTable));
 const Empty = later(() => import('./empty').then((m) => m.Empty));
 const Metric = later(() => import('./charts/metric').then((m) => m.Metric));
 const ChangedTab = later(() => import('../changed/changed').then((m) => m.ChangedTab));
@@ -64,15 +64,17 @@ export function Results(props: Props) {
   const { asked, shown, stale, bars, to, run, settings, change, acts } = props, { search, table } = shown, pipes = search?.pipes;
   const { tab, versus, limit, direction, marked } = asked;
   const was = useBefore(shown, versus), patterns = usePatterns(shown, tab === 'patterns' && !props.compared && shown.answer.kind === 'logs' ? logPart(shown.asked) ?? shown.asked : '');
-  const log = search?.logql ?? logPart(shown.asked) ?? shown.asked, catalogue = useFields(log, shown);
+  const lines = search?.staged ? search.terms[0] : search?.logql ?? shown.asked, log = search && !search.staged ? lines : logPart(lines) ?? lines, catalogue = useFields(log, shown);
   // A duration may stand in a phrase, as PostgreSQL's does. Only lines show that, and the table of the same lines has none.
   const timed = useMemo(() => shown.answer.entries.some((e) => e.meta.meaning?.duration?.seconds !== undefined), [shown.tag]);
-  const known = [...(search && catalogue.parts) || [], ...catalogue.fields], fields = search && timed && !known.some((f) => f.name === 'duration') ? [partOfRequest('duration'), ...known] : known;
+  const takesPipes = !!search || shown.answer.kind === 'logs', old = takesPipes && !pipes && !stale && isOldLink();
+  useEffect(() => { if (old) whenKnown(log, (all) => upgradeLink(acts.source, log, all)); }, [old, asked, shown.tag]);
+  const known = [...(takesPipes && catalogue.parts) || [], ...catalogue.fields], fields = timed && !known.some((f) => f.name === 'duration') ? [partOfRequest('duration'), ...known] : known;
   const { entries } = shown.answer, { kept, adds, only } = legendOf(shown, hasServerErrors(bars)), all = bars ? totals(bars) : {};
   const total = sum(Object.fromEntries(Object.entries(all).filter(([l]) => !kept || kept.includes(l as Level))));
   const requests = useMemo(() => wholeRequests(shown, bars ? total : Infinity), [shown, bars]);
   const edited = props.latest?.pipes?.count ? props.latest : search;
-  if (search) props.lastPipes[isTable(pipes) ? 'table' : 'lines'] = pipes?.text.slice(2) ?? '';
+  if (takesPipes) props.lastPipes[isTable(pipes) ? 'table' : 'lines'] = pipes?.text.slice(2) ?? '';
   const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: inAddress(start), to: inAddress(end) }, marked: '' }); };
   const compare = <Compare versus={versus} {...shown} to={to} />;
   const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
@@ -84,13 +86,10 @@ export function Results(props: Props) {
     const there = levels.filter((l) => all[l] || kept?.includes(l));
     run(only(turned(kept, there, level, single)));
   };
-  const tabs = [['lines', 'Lines'], ['table', 'Table'], ['patterns', 'Patterns'], ['changed', 'What changed?']] as const, current = props.compared ? 'changed' : tab === 'patterns' ? tab : (pipes ? isTable(pipes) : tab === 'table') ? 'table' : 'lines';
-  // The table of a search is its pipes. That of LogQL, and of a search in an older link, stands in the address.
-  const choose = (t: string) => (t === 'changed' ? compareTimes() : search && t === 'table' && !isTable(pipes) && !view().by ? acts.pipe(props.lastPipes.table)
-    : pipes && t !== 'patterns' && isTable(pipes) !== (t === 'table') ? acts.pipe(t === 'lines' ? props.lastPipes.lines : '', t) : to({ tab: pipes && t === 'table' ? 'lines' : t }, !props.compared));
-  // A marked line stands among the lines of its time.
-  const top = pipes ? pipes.sort_by ?? '' : marked ? '' : view().top, numbers = fields.filter(isNumber), sorted = numbers.find((f) => f.id === top), lowest = pipes && !pipes.descending;
-  const byTime = () => { if (view().top) showLargest(''); if (pipes) acts.pipe(''); };
+  const tabs = [['lines', 'Lines'], ['table', 'Table'], ['patterns', 'Patterns'], ['changed', 'What changed?']] as const, current = props.compared ? 'changed' : tab === 'patterns' ? tab : isTable(pipes) ? 'table' : 'lines';
+  const choose = (t: string) => (t === 'changed' ? compareTimes() : (t === 'lines' || t === 'table') && isTable(pipes) !== (t === 'table') ? acts.pipe(props.lastPipes[t]) : to({ tab: t === 'table' ? 'lines' : t }, !props.compared));
+  const top = pipes?.sort_by ?? '', numbers = fields.filter(isNumber), lowest = !pipes?.descending;
+  const sortBy = (name: string, field = fields.find((f) => f.name === name)) => acts.pipe(`sort ${field ? pipeName(field) : nameText(name)} desc`, 'lines', reading(acts.source, field));
   // Without a rise of errors, the whole time is compared with the time before it.
   const compareTimes = () => { const { start, end } = (bars && rise(bars)) ?? shown; if (!props.compared) props.changed(start, end); };
   const newest = direction === 'backward' ? 'newest' : 'oldest';
@@ -103,12 +102,12 @@ export function Results(props: Props) {
         <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => choose(t)}>{text}</button>)}</div>
         <button class="b quiet narrow" onClick={props.fields}><Icon name="list-filter" />Fields</button>
         <span class="grow" />
-        {stale ? <span class="quiet summary">Results of the previous query</span> : current === 'changed' || current === 'table' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : top || pipes ? <span class="quiet summary">{bars && `${top ? '' : `${count(entries.length)} of `}${plural(total, 'line')}`}</span> : <button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{summary(shown, total)}</button>}
+        {stale ? <span class="quiet summary">Results of the previous query</span> : current === 'changed' || current === 'table' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : pipes ? <span class="quiet summary">{bars && `${top ? '' : `${count(entries.length)} of `}${plural(total, 'line')}`}</span> : <button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{summary(shown, total)}</button>}
         {current === 'lines' && (
           <span class="opts">
             {requests && <button class="b quiet" aria-label="Whole requests" title="Show the lines of all services that have a request ID or trace ID of these lines" data-adds={`→ ${requests}`} onClick={() => run(requests)}><Icon name="waypoints" /><span class="spare">Whole requests</span></button>}
             {!top && <button class="b quiet" title="Reverse the order" onClick={() => to({ direction: direction === 'backward' ? 'forward' : 'backward' })}>{direction === 'backward' ? 'Newest first' : 'Oldest first'}</button>}
-            {(top || numbers.length > 0) && <FieldPick icon="arrow-down-wide-narrow" label="Sort by" text={top && `${lowest ? 'Lowest' : 'Highest'} ${sorted?.title ?? top} first`} fields={numbers} none="Time" pick={(f) => (f ? acts.sortBy(f.id, pipeName(f)) : byTime())} />}
+            {(top || numbers.length > 0) && <FieldPick icon="arrow-down-wide-narrow" label="Sort by" text={top && `${lowest ? 'Lowest' : 'Highest'} ${top} first`} fields={numbers} none="Time" pick={(f) => (f ? sortBy(f.name, f) : acts.pipe(''))} />}
             <button class="b quiet" title="Wrap long lines" aria-pressed={settings.wrap} onClick={() => change({ wrap: !settings.wrap })}><Icon name="text-wrap" /><span class="spare">Wrap</span></button>
             {pipes?.limit ? <Save what="these lines" save={(form) => download(form, entries, settings.columns)} /> : <Save what={`all ${total > 1 ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />}
           </span>
@@ -116,13 +115,11 @@ export function Results(props: Props) {
       </div>
       {current === 'lines' && shown.skipped && <Notice kind="odd" act={() => to({ marked: '' })} label={`Show the ${newest}`}>Showing the lines around the marked line, not the {newest} lines of the time range.</Notice>}
       {current === 'lines' && lost && <Notice kind="odd">The linked line is not in the results. It may have been deleted, or it may belong to another tenant.</Notice>}
-      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} typed={props.compared.query === shown.asked ? (pipes ? withPipes(search.terms) : shown.typed) : props.compared.query} /> : !(entries.length || table?.groups || (table && total)) ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
+      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} typed={props.compared.query === shown.asked ? (pipes ? withPipes(search.terms) : shown.typed) : props.compared.query} /> : !(entries.length || table?.groups || (!pipes?.count && table?.rows.length) || (table && total)) ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
         : isTable(pipes) ? <PipedTable shown={shown} edited={edited!} stale={stale} fields={fields} run={run} />
-        : pipes && top ? <SortedList {...props} log={log} entries={entries} field={{ name: top, title: top }} cut={table!.cut || entries.length === pipes.limit} end={lowest ? 'lowest' : 'highest'} sortBy={acts.sortBy} />
-        : (current === 'table' || top) && !catalogue.data ? (catalogue.error ? <Notice kind="bad">The fields could not be loaded: {catalogue.error}</Notice> : <Waiting rows={12} />)
-        : current === 'table' ? <Table log={log} scope={shown} fields={catalogue.fields} acts={props.acts} />
-        : top ? (sorted ? <Sorted key={top} {...props} log={log} scope={shown} field={sorted} /> : <Notice kind="odd" label="Sort by time" act={() => showLargest('')}>These lines have no numeric field {top}.</Notice>)
-        : <LogList query={shown.asked} entries={entries} settings={settings} change={change} marked={marked} open={props.open} show={props.show} sortBy={acts.sortBy} foot={shown.left && <More {...props} total={total} limit={limit} />} />}
+        : pipes && top ? <SortedList {...props} log={log} entries={entries} field={top} cut={table!.cut || entries.length === pipes.limit} end={lowest ? 'lowest' : 'highest'} sortBy={sortBy} />
+        : old ? <Waiting rows={12} />
+        : <LogList query={shown.asked} entries={entries} settings={settings} change={change} marked={marked} open={props.open} show={props.show} sortBy={sortBy} foot={shown.left && <More {...props} total={total} limit={limit} />} />}
     </>
   );
 }

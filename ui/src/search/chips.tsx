@@ -14,9 +14,9 @@ interface Props {
 }
 
 // Chips stands below the query bar while it holds a search. It has the terms, what the store assumed, and the LogQL.
-export function Chips({ search: { terms, notes, suggestions, logql }, columns, suggests, run }: Props) {
+export function Chips({ search: { terms, notes, suggestions, logql, staged }, columns, suggests, run }: Props) {
   const [open, setOpen] = useState(false);
-  const filters = [...new Set(terms)].filter((term) => !isPipe(term));
+  const filters = [...new Set(terms)].filter((term) => !staged && !isPipe(term));
   const queries = columns.length ? columns : [{ name: '', logql }];
   return (
     <section class="chips" aria-label="Search filters">

@@ -13,20 +13,30 @@ export interface Stats {
 
 export const figure = (text: string, name = text) => ({ text, name });
 
-export const isTable = (pipes?: Pipes) => !!(pipes?.count || pipes?.histogram);
+export const isTable = (pipes?: Pipes) => !!(pipes?.count || pipes?.histogram || pipes?.fields);
+
+export const groupText = ({ name, text }: Pipes['groups'][0]) => text ?? nameText(name);
+
+// seriesGroups leaves out a grouping by time, which has no label.
+export const seriesGroups = (pipes?: Pipes) => pipes?.groups.filter(({ label }) => label) ?? [];
+
+// columnText writes the name of a column in a pipe that follows stats.
+export const columnText = (name: string) => (/^(_time|[\w.]+\([^"()]*\))$/.test(name) ? name : nameText(name));
 
 export const statsOf = ({ pipes }: Search): Stats =>
-  pipes?.count
-    ? { ...pipes, by: pipes.groups.map(({ name }) => nameText(name)) }
-    : { figures: [figure('count()')], by: [], steps: [] };
+  pipes?.count ? { ...pipes, by: pipes.groups.map(groupText) } : { figures: [figure('count()')], by: [], steps: [] };
 
-// withStats returns the search with another table. The pipes that read a removed column go with it.
+// withStats returns the search with another table. The pipes that read a removed column go with it, and so
+// does a choice of columns, which would hide a new one.
 export function withStats(search: Search, change: Partial<Stats>): string {
   const { figures, by, steps } = { ...statsOf(search), ...change };
-  const has = (name: string) => by.includes(nameText(name)) || figures.some((f) => f.name === name);
+  const { groups = [], fields } = search.pipes ?? {};
+  const kept = [...groups.filter((group) => by.includes(groupText(group))), ...figures];
+  const has = (name: string) => kept.some((column) => column.name === name);
   const columns = new Set(figures.map(({ text, name }) => (text === name ? text : `${text} as ${nameText(name)}`)));
   const stats = `stats ${[...columns].join(', ')}${by.length ? ` by ${by.join(', ')}` : ''}`;
   const rest = steps.filter((step) => step.columns.every(has)).map((step) => step.text);
+  if (fields && !change.by && !change.figures) rest.push(`fields ${fields.map(columnText).join(', ')}`);
   return withPipes(search.terms, [stats, ...rest].join(' | '));
 }
 
@@ -34,7 +44,7 @@ export const isSort = (step: Pipes['steps'][0]) => step.text.startsWith('sort');
 
 // sortedBy replaces the last order of some steps, so that a limit behind it ranks all groups anew.
 export function sortedBy(steps: Pipes['steps'], name: string, down: boolean): Pipes['steps'] {
-  const text = `sort ${/^[\w.]+\([^"()]*\)$/.test(name) ? name : nameText(name)}${down ? ' desc' : ''}`;
+  const text = `sort ${columnText(name)}${down ? ' desc' : ''}`;
   const at = steps.findLastIndex(isSort);
   return steps.toSpliced(Math.max(at, 0), at < 0 ? 0 : 1, { text, columns: [name] });
 }
@@ -62,22 +72,27 @@ const mostSeries = 50;
 // loadChart draws a column over time. If pipes choose among the groups, or if these are more than the store returns,
 // the chart has the first rows of the table.
 export async function loadChart<T>(
-  { text, logql, pipes }: Search,
+  search: Search,
   column: Figure,
   times: Times,
   signal: AbortSignal,
   load: (query: string) => Promise<T>,
 ): Promise<[T, warnings: string[]]> {
-  const { groups, steps, count } = pipes!;
+  const { text, logql, pipes } = search;
+  const groups = seriesGroups(pipes);
+  // Pipes that choose among rows by time do not choose series.
+  const byTime = groups.length < pipes!.groups.length;
+  const steps = byTime ? [] : pipes!.steps;
   try {
     if (!groups.length || steps.every(isSort)) return [await load(column.logql), []];
   } catch (error) {
     if (!/maximum number of series/.test((error as Error).message)) throw error;
   }
-  const whole = pipes!.resolved ?? text;
+  const whole =
+    byTime || pipes!.fields ? withStats(search, { by: groups.map(groupText), steps }) : (pipes!.resolved ?? text);
   const q = steps.length ? whole : `${whole} | ${sortedBy([], column.name, true)[0].text}`;
   const { rows, cut, warnings } = await searchTable({ q, limit: mostSeries }, times, signal);
-  const extraction = logPart(count!)!.slice(logql.length);
+  const extraction = logPart(pipes!.count!)!.slice(logql.length);
   const filter = rows.map((row) => `(${groupFilter(groups, row)})`).join(' or ') || `${groups[0].label}!~".*"`;
   const found = await load(column.logql.split(extraction).join(`${extraction} | ${filter}`));
   const which = steps.length ? 'first' : 'top';
@@ -86,4 +101,5 @@ export async function loadChart<T>(
 
 // fieldsOf names the fields that pipes read. The store's notes on two searches differ only by these and the terms.
 export const fieldsOf = (pipes?: Pipes) =>
-  pipes && `${[pipes.groups.map((g) => g.name), pipes.figures.map((f) => f.text), pipes.histogram, pipes.sort_by]}`;
+  pipes &&
+  `${[pipes.groups.map((g) => g.name), pipes.figures.map((f) => f.text), pipes.histogram, pipes.sort_by, pipes.fields]}`;

@@ -1,6 +1,7 @@
 // A search that the store has translated, and the searches that clicks make of it.
 import { type Translation, translate } from '../api';
 import { anyError, type Level, levels, onlyErrors, toLevel } from '../level';
+import { parse } from '../logql';
 import { isSearch } from './terms';
 
 // Search is the text in the bar with its translation. Its pipes count as its last term, so that they outlast a change of
@@ -80,10 +81,15 @@ export const isPipe = (term: string) => /^\|\s/.test(term);
 // withPipes returns the search for some terms with other pipes, or with none.
 export function withPipes(terms: string[], pipes = ''): string {
   const filters = [...new Set(terms)].filter((term) => term && !isPipe(term)).join(' ') || everything;
-  return pipes ? `${filters} | ${pipes}` : filters;
+  if (!pipes) return filters;
+  const endsInComment = !isSearch(filters) && parse(filters).resolve(filters.length, -1).name === 'LineComment';
+  return `${filters}${endsInComment ? '\n' : ' '}| ${pipes}`;
 }
 
 const joined = (terms: string[]) => withPipes(terms, terms.find(isPipe)?.slice(2));
+
+// withLog puts another log query before the pipes of a staged search, if there is one.
+export const withLog = (search: Search | null, log: string) => withPipes([log], search?.pipes?.text.slice(2));
 
 export const withTerm = (terms: string[], ...more: string[]) => joined([...terms, ...more]);
 export const withoutTerm = (terms: string[], term: string) => joined(terms.filter((other) => other !== term));

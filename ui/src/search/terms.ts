@@ -1,7 +1,7 @@
 // What tells a search from LogQL. The store parses both; docs/search.md has the syntax of a search.
 import { rangeOpNames } from '../rangeops';
 
-const strings = /"(?:[^"\\]|\\.)*"|`[^`]*`/g;
+export const strings = /"(?:[^"\\]|\\.)*"|`[^`]*`/g;
 const aggregation = 'sum|avg|min|max|count|stddev|stdvar|topk|bottomk|approx_\\w+|sort|sort_desc|label_replace|vector';
 // A misspelt function is LogQL, too, so that the store can suggest the right name.
 const ranged = ['\\w+_over_time', ...rangeOpNames].join('|');
@@ -10,15 +10,16 @@ const arithmetic = /^[\d.()\s]+(([+*^%]|\s[-/]\s)[\d.()\s]+)+$/;
 const selector = /^[(\s]*\{(?!\s*")|\{\s*\w+\s*[=!]/;
 const selectorWithTerms = /^\{[^{}]*\}\s*(?![\s|#[{}]|![=~>]|$)/;
 // In LogQL these words can only be labels, which an operator follows.
-const withPipes =
-  /^(\{[^{}]*\})?\s*\|\s+(stats|top|histogram|where|sort|limit)\b(?!\s*[=!<>])|\|\s*fields\s+[^\s=!<>]/i;
+const pipe = /\|\s*(stats|top|histogram|where|sort|limit|head|fields)\b(?!\s*[=!<>])/i;
+const blank = (text: string) => '"'.repeat(text.length);
 
-export const onlySelector = (text: string) => /^\{[^{}]*\}$/.test(text.replace(strings, ''));
+// firstPipe returns the position of the first pipe that is not a stage of LogQL, or -1.
+export const firstPipe = (text: string) => text.replace(strings, blank).replace(/#.*/g, blank).search(pipe);
 
 // isSearch tells a search from LogQL, which has a selector or begins with a function. A search may begin with a
-// selector, too, but terms or pipes follow it instead of a pipeline.
+// selector, too, if terms follow it, and any log query becomes a search by its pipes.
 export function isSearch(text: string): boolean {
   const bare = text.replace(strings, '""').trim();
-  if (selectorWithTerms.test(bare) || withPipes.test(bare.replace(/#.*/g, ''))) return true;
+  if (selectorWithTerms.test(bare) || firstPipe(text) >= 0) return true;
   return !/^([|#]|$)/.test(bare) && !selector.test(bare) && !call.test(bare) && !arithmetic.test(bare);
 }

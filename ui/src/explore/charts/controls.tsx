@@ -3,7 +3,7 @@ import { chartable, chosen, figure, statsOf, withStats } from '../../search/pipe
 import type { Search } from '../../search/refine';
 import { param } from '../../url';
 import type { Asked } from '../asked';
-import { type Field, isGroup, pipeName } from '../fields/catalogue';
+import { type Field, isGroup, pipeName, reading } from '../fields/catalogue';
 import { FieldPick } from '../fields/fieldpick';
 import { Pick } from '../pick';
 import { type Figure, figures } from './figures';
@@ -39,7 +39,11 @@ export function Controls({ asked, search, fields, run }: Props) {
     run(withStats(search, change), { column: next.name });
   };
   const split = (field: Field | null) =>
-    run(search ? withStats(search, { by: field ? [pipeName(field)] : [] }) : splitBy(asked, field));
+    run(
+      search
+        ? withStats({ ...search, terms: reading(search.terms, field) }, { by: field ? [pipeName(field)] : [] })
+        : splitBy(asked, field),
+    );
   return (
     <>
       {search && (

@@ -3,6 +3,7 @@ import type { Series } from '../../api';
 import { Icon } from '../../icons/icon';
 import { addMatcher, addStage, logPart, quote, selectorOf } from '../../logql';
 import { Name } from '../../parts';
+import { seriesGroups } from '../../search/pipes';
 import type { Search } from '../../search/refine';
 import { SortHead, sortOf } from '../../sort';
 import { local } from '../../time';
@@ -62,7 +63,7 @@ interface Props { shown: Shown; edited: Search | null; fields: Field[]; was: Ser
 
 // Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
 export function Metric({ shown, edited, fields, was: other, compare, actions, panel, zoom, run }: Props) {
-  const { query, answer, start, end, step, search, column } = shown, groups = search?.pipes?.groups ?? [];
+  const { query, answer, start, end, step, search, column } = shown, groups = seriesGroups(search?.pipes);
   const [copied, setCopied] = useState('');
   const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
   const sort = sortOf<By>(['name', ...heads.map(([by]) => by)], 'max'), picked = param('series');

@@ -12,6 +12,7 @@ import { isSearch } from '../../search/terms';
 import { phrase } from '../../search/write';
 import { bytes, plural } from '../../units';
 import { sizesOf } from '../services';
+import { pipeOptions } from './completepipes';
 import { termOptions } from './completesearch';
 import { once } from './once';
 import type { Scope } from './props';
@@ -112,7 +113,8 @@ export function completion(scope: () => Scope) {
     const { start, end } = scope();
     const all = ctx.state.doc.toString().trim();
     const inside = openSelector(before);
-    if (inside === null && ((isSearch(all) && !beginsWithCall.test(all)) || (!all && ctx.explicit))) return words(all, scope(), ctx);
+    const inLogQL = before.trimStart()[0] === '{' && !isSearch(before);
+    if (inside === null && ((isSearch(all) && !inLogQL && !beginsWithCall.test(all)) || (!all && ctx.explicit))) return words(all, scope(), ctx);
     if (inside !== null) {
       const value = /([A-Za-z_][\w]*)\s*(=~|!~|!=|=)\s*"([^"]*)$/.exec(inside);
       if (value) {
@@ -139,7 +141,7 @@ export function completion(scope: () => Scope) {
       if (!word && !ctx.explicit && !before.endsWith(' ')) return null;
       const query = logPart(before.slice(0, before.lastIndexOf('|')));
       const fields = query ? await once(`f ${query}`, () => detectedFields(query, start, end)).catch(() => []) : [];
-      return { from, options: [...stages, ...fields.map((f) => ({ ...text(f.label, f.type), type: 'property' }))], validFor: /^\w*$/ };
+      return { from, options: [...stages, ...(inLogQL ? pipeOptions('| ') as Completion[] : []).map((pipe) => ({ ...pipe, section: undefined, type: 'keyword' })), ...fields.map((f) => ({ ...text(f.label, f.type), type: 'property' }))], validFor: /^\w*$/ };
     }
     if (/\|\s*unwrap$/.test(left)) return { from, options: [{ label: '__timestamp__', detail: 'the time of the line, in seconds', type: 'property' }], validFor: /^\w*$/ };
     const grouping = /\b(by|without|on|ignoring|group_left|group_right)\s*\([^)]*$/.test(left + '(') && /\b(by|without|on|ignoring|group_left|group_right)\s*\([^)]*$/.test(before);

@@ -1,6 +1,7 @@
 // Completion of the pipes of a search.
 import type { Completion } from '@codemirror/autocomplete';
 import { anyError } from '../../level';
+import { firstPipe, strings } from '../../search/terms';
 
 const pipes = {
   stats: 'count(), p95(duration) by route',
@@ -9,6 +10,7 @@ const pipes = {
   where: 'n>=100',
   sort: 'duration desc',
   limit: '10',
+  fields: '_time, status, _msg',
 };
 const whole = ['count()', `share(${anyError})`, 'first_seen()', 'last_seen()'];
 const ofField = ['count_uniq', 'sum', 'min', 'max', 'avg', 'median', 'p95', 'p99'];
@@ -19,24 +21,32 @@ const words = (name: string, labels: string[], end = ''): Completion[] =>
 // columnsIn returns the names of the columns that a pipe makes.
 function columnsIn(pipe: string): string[] {
   if (/^\s*histogram/.test(pipe)) return ['from', 'to', 'count'];
-  const parts = pipe.replace(/^\s*top\s+\d*/, 'count,').split(/^\s*stats|\bby\s*\(([^)]*)\)|\bby\b/);
-  return parts.flatMap((part = '') => part.split(',').flatMap((name) => name.replace(/.*\sas\s/, '').trim() || []));
+  const parts = pipe
+    .replace(/_time:\w+|\bbin\(\w+\)/, '_time')
+    .replace(/^\s*top\s+\d*/, 'count,')
+    .split(/^\s*stats|\bby\s*\(([^)]*)\)|\bby\b/);
+  return parts.flatMap((part = '') =>
+    part.split(',').flatMap((name) => name.replace(/.*(\sas\s|\)\s+(?=\w+\s*$))/, '').trim() || []),
+  );
 }
 
 // pipeOptions returns what may follow a text, which ends before the word that is being typed. It returns undefined
-// where terms are written, and 'fields' where the name of a field is.
-export function pipeOptions(before: string): Completion[] | 'fields' | undefined {
-  const [terms, ...written] = before
-    .replace(/"(?:[^"\\]|\\.)*"/g, '""')
+// where terms are written, and { names } where the name of a field is, with the names that only this pipe has.
+export function pipeOptions(before: string): Completion[] | { names: string[] } | undefined {
+  const [terms, ...parts] = before
+    .replace(strings, '""')
     .replace(/:in\(.*\| fields [^)]*\)/, '')
     .split(/(?<=^|\s)\|(?=\s)/);
+  // Stages of LogQL may precede the pipes.
+  const written = parts.filter((part, i) => firstPipe(`|${part}`) === 0 || i === parts.length - 1);
   const [, name, rest] = /^\s*(\w*)\s*(.*)/s.exec(written.at(-1) ?? '')!;
   if (!written.length || /\b(share|if)\s*\([^)]*$/.test(rest)) return undefined;
   const isTable = /^\s*(stats|top|histogram)/.test(written[0]);
   if (!name) {
-    const fits = written.length === 1 ? /^(?!where)/ : isTable ? /where|sort|limit/ : /limit/;
-    const all = Object.entries(pipes).filter(([label]) => fits.test(label));
-    if (/:in\(/.test(terms)) all.unshift(['fields', 'request_id)']);
+    const fits = written.length === 1 ? /^(?!where)/ : isTable ? /where|sort|limit|fields/ : /limit|fields/;
+    const all = Object.entries(/:in\(/.test(terms) ? { ...pipes, fields: 'request_id)' } : pipes).filter(([label]) =>
+      fits.test(label),
+    );
     return all.map(([label, detail]) => ({ ...words('Pipes', [label], ' ')[0], detail }));
   }
 
@@ -47,6 +57,9 @@ export function pipeOptions(before: string): Completion[] | 'fields' | undefined
     }
     return /(?<!\bas)\s$/.test(rest) ? words('Keywords', ['by', 'as', 'if'], ' ') : [];
   }
-  if (name === 'limit' || !beginsItem) return name === 'sort' && !/sc\s+$/.test(rest) ? words('Order', ['desc']) : [];
-  return isTable && written.length > 1 ? words('Columns', columnsIn(written[0])) : 'fields';
+  if (name === 'limit' || name === 'head' || !beginsItem)
+    return name === 'sort' && !/sc\s+$/.test(rest) ? words('Order', ['desc']) : [];
+  if (isTable && written.length > 1) return words('Columns', columnsIn(written[0]));
+  const isGroup = name === 'stats' && /\bby\b[^)]*$/.test(rest);
+  return { names: isGroup ? ['_time:1m', '_time:1h', '_time:1d'] : name === 'fields' ? ['_time', '_msg'] : [] };
 }

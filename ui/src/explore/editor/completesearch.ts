@@ -3,6 +3,7 @@ import { type Completion, type CompletionResult, startCompletion } from '@codemi
 import { detectedFields, type Field, fieldValues, labelNames, labelValues } from '../../api';
 import { anyError, levels } from '../../level';
 import { selectorOf } from '../../logql';
+import { firstPipe, isSearch, strings } from '../../search/terms';
 import { literal } from '../../search/write';
 import { accessNames } from '../fields/access';
 import { commonLabel } from '../services';
@@ -12,13 +13,15 @@ import type { Scope } from './props';
 
 const mostOptions = 200;
 
-// vocabulary lists what a search can name. The fields are those of the catalogue, within the search's own selector.
+// vocabulary lists what a search can name. The fields are those of the catalogue, within the search's own selector,
+// or those of the log query before its pipes.
 async function vocabulary(text: string, { start, end }: Scope) {
   const [service, labels] = await Promise.all([
     once('service', () => commonLabel(start, end)),
     once('n ', () => labelNames(start, end)),
   ]);
-  const selector = (text.startsWith('{') && selectorOf(text)) || `{${service}=~".+"}`;
+  const log = text.slice(0, Math.max(0, firstPipe(text))).trim();
+  const selector = (!isSearch(log) && log) || (text.startsWith('{') && selectorOf(text)) || `{${service}=~".+"}`;
   const fields = () => once(`s ${selector}`, () => detectedFields(selector, start, end, true)).catch(() => []);
   return { service, labels, selector, fields };
 }
@@ -72,9 +75,9 @@ export async function termOptions(before: string, scope: Scope): Promise<Complet
       .slice(0, mostOptions)
       .map(([, option]) => option),
   });
-  const inPhrase = before.replace(/\\./g, '').split('"').length % 2 === 0;
+  const inPhrase = before.replace(strings, '').includes('"');
   if (inPhrase || (!inPipe && !name && !begun && before)) return fitting([]);
-  if (inPipe && inPipe !== 'fields') return fitting(inPipe);
+  if (Array.isArray(inPipe)) return fitting(inPipe);
   if (name) {
     const values = /[<>]/.test(operator) ? boundsOf(name) : await valuesOf(name.replaceAll('.', '_'), before, scope);
     const section = { name: `Values of ${name}`, rank: 0 };
@@ -85,6 +88,7 @@ export async function termOptions(before: string, scope: Scope): Promise<Complet
     ...[...accessNames, 'route'].map((name) => [name, 'access logs'] as const),
     ...['service', 'level', ...labels].map((label) => [label, 'label'] as const),
     ...(await fields()).map((field) => [nameOf(field), field.type] as const),
+    ...(inPipe?.names ?? []).map((name) => [name, 'built in'] as const),
   ]);
   if (inPipe) return fitting([...types].sort().map(([label, type]) => ({ ...nameOption(label, type), apply: label })));
   const errors = { label: anyError, detail: 'errors and worse', section: { name: 'Searches', rank: 1 } };

@@ -21,6 +21,7 @@ const searches: [what: string, text: string][] = [
 
 const tables: [what: string, text: string][] = [
   ['The share of errors', '* | stats count(), share(level>=error) by service'], ['Latency by route', 'route:* | stats p95(duration) as slow by route | sort slow desc'], ['A distribution', '* | histogram duration'],
+  ['Errors per hour', 'level>=error | stats count() by _time:1h'], ['Lines as a table', '* | fields _time, service, _msg'],
   ['The ten slowest requests', '* | sort duration desc | limit 10'], ['All lines of the failed requests', '*:in(level>=error | fields request_id, trace_id)'],
 ];
 
@@ -36,7 +37,7 @@ export function Help({ query, run, close }: { query: string; run: (query: string
   return (
     <Panel label="Query help" title={<h2>Query help</h2>} close={close}>
       <div class="help">
-        <p class="quiet">Type a search or LogQL. Clicks on values add filters to either. Click an example to run it.</p>
+        <p class="quiet">Type a search or LogQL. Pipes can follow either, and a click on a value adds a filter. Click an example to run it.</p>
         {Object.entries({ Search: searches, 'Tables and pipes': tables, LogQL: examples(log, selector) }).map(([title, all]) => [
           <h3 key={title}>{title}</h3>,
           <dl key={`${title} list`}>{all.map(([what, q]) => <div key={what}><dt>{what}</dt><dd><button onClick={() => run(q)}><code>{q}</code></button></dd></div>)}</dl>,

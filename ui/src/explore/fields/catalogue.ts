@@ -2,10 +2,11 @@
 import { type Field as Detected, json, labelNames, ns, queryRange } from '../../api';
 import { addFirst, addStage, quote, selectorOf } from '../../logql';
 import { searchesIn, withoutSearches } from '../../search/refine';
+import { isSearch } from '../../search/terms';
 import { fieldText } from '../../search/write';
 import { ofName } from '../charts/measure';
 import { accessFields, accessNames, accessParser, onlyRequests } from './access';
-import { type Value, withParser } from './clicks';
+import { rewritesLines, type Value, withParser } from './clicks';
 import { fieldsIn, searched } from './fields';
 
 export interface Field {
@@ -65,6 +66,11 @@ export const pipeName = (field: Field) => fieldText(clicked(field));
 export const withParsers = (query: string, fields: Field[]) =>
   fields.flatMap((field) => field.sources.map((from) => ({ ...clicked(field), from }))).reduce(withParser, query);
 
+// reading prepares the terms of a search for a pipe that reads a field. Pipes look at the original entry, so the field
+// of a line that LogQL has rewritten needs its parser.
+export const reading = (terms: string[], field?: Field | null) =>
+  terms.map((term) => (field && !isSearch(term) && rewritesLines(term) ? withParsers(term, [field]) : term));
+
 // asInPipes reads a part of a request as the pipes of a search do, so that a click on its figures finds the same column.
 // Outlines have the status, and a duration beside another field of that name must be the request's.
 export function asInPipes(log: string, field: Field): Field {
@@ -81,13 +87,13 @@ export const withoutErrors = '| drop __error__, __error_details__';
 
 // withNumbers prepares a log query for a stage that reads a number and then drops the lines with errors. A line that
 // is no JSON must not have an error before that stage, because another parser may have found the number in it.
-export function withNumbers(log: string, field: Field): string {
+function withNumbers(log: string, field: Field): string {
   const parsed = withParsers(log, [field]);
   return field.sources.join() !== 'json' && /\|\s*json\b/.test(parsed) ? addStage(parsed, withoutErrors) : parsed;
 }
 
 // converted names the number in a field, as unwrap takes it.
-export const converted = ({ name, type }: Field) => (conversions[type] ? `${conversions[type]}(${name})` : name);
+const converted = ({ name, type }: Field) => (conversions[type] ? `${conversions[type]}(${name})` : name);
 
 // unwrapped makes a sample of each line that has a number in the field.
 export const unwrapped = (log: string, field: Field) =>

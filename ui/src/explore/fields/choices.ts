@@ -13,15 +13,15 @@ export interface Acts {
   // query is the LogQL that gave the lines; apply runs the LogQL that it is turned into.
   query: string;
   apply: (change: (query: string) => string) => void;
-  // filter narrows the lines by a word or by values: by terms while the bar holds a search, else by LogQL. prepare adds
+  // filter narrows the lines by a word or by a value: by terms while the bar holds a search, else by LogQL. prepare adds
   // the parsers that the LogQL needs beyond the value's own. adds is the text that filter would write, for data-adds.
-  filter: (op: Op, by: Value | string | Value[], prepare?: (query: string) => string) => void;
+  filter: (op: Op, by: Value | string, prepare?: (query: string) => string) => void;
   adds: (op: Op, by: Value | string) => string;
-  // terms is set while the bar holds a search. pipe then runs it with other pipes, and perhaps with other terms.
+  // terms is set while the bar holds a search without stages. source is what pipes follow: these terms, or the log query.
+  // pipe runs it, or other terms, with other pipes.
   terms?: string[];
+  source: string[];
   pipe: (pipes: string, tab?: string, terms?: string[]) => void;
-  // sortBy lists the lines with the highest values of a field, given its names in the address and in a pipe.
-  sortBy: (id: string, name: string) => void;
   // follow looks for an identifier in the lines of all services.
   follow: (id: string) => void;
   columns: string[];

@@ -45,6 +45,8 @@ function stages(text: string): SyntaxNode[] {
 
 const rewrites = (stage: SyntaxNode) => stage.getChild(LineFormatExpr) ?? stage.getChild(DecolorizeExpr) ?? stage.getChild(LabelParser)?.getChild(Unpack);
 
+export const rewritesLines = (log: string) => stages(log).some(rewrites);
+
 // parserStage is the stage that extracts a value, or is empty if the value needs none.
 export const parserStage = ({ name, from, stage }: Value) => stage || (from === 'access' ? accessParser(name) : from === 'json' || from === 'logfmt' ? `| ${from}` : '');
 

@@ -16,6 +16,13 @@ let latest: { key: string; stop: AbortController; labels: Promise<Field[]>; all:
 // knownFields returns the catalogue of a log query if the page has asked for it anyway.
 export const knownFields = (log: string) => (latest?.key.endsWith(` ${log}`) ? latest.all : undefined);
 
+// whenKnown calls a function with the fields of that catalogue, or with none if it fails, unless the user has left.
+export function whenKnown(log: string, act: (fields: Field[]) => void) {
+  const { hash } = location;
+  const done = ({ fields = [] }: Partial<Catalogue>) => location.hash === hash && act(fields);
+  knownFields(log)?.then(done, (error) => error.name === 'AbortError' || done({}));
+}
+
 // useFields loads the catalogue of a log query. The labels come first. Without a query it has the labels of all streams.
 export function useFields(log: string, { start, end, tag }: Scope) {
   const key = `${tag} ${log}`;
@@ -55,11 +62,14 @@ export function FieldPick({ icon, label, text, fields, none, pick }: Props) {
       pick={(id) => pick(fields.find((field) => field.id === id) ?? null)}
     >
       {none && <option value="-">{none}</option>}
-      {fields.map(({ id, title }) => (
-        <option key={id} value={id}>
-          {title}
-        </option>
-      ))}
+      {fieldOptions(fields)}
     </Pick>
   );
 }
+
+export const fieldOptions = (fields: Field[]) =>
+  fields.map(({ id, title }) => (
+    <option key={id} value={id}>
+      {title}
+    </option>
+  ));

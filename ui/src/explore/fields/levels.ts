@@ -2,7 +2,7 @@
 import { LineFilter, PipelineStage, Selector } from '@grafana/lezer-logql';
 import { storedAs, toLevel, type Level } from '../../level';
 import { parse } from '../../logql';
-import { levelsOf, levelTerm, withLevels } from '../../search/refine';
+import { levelsOf, levelTerm, withLevels, withLog } from '../../search/refine';
 import type { Shown } from '../shown';
 
 const stage = /^\|\s*(?:detected_level|level)\s*(?:=~?)\s*["`]([a-zA-Z|]+)["`]$/;
@@ -61,10 +61,11 @@ export function onlyLevels(text: string, levels: Level[], name?: string, access 
 
 // legendOf says which levels a result keeps, what a click on a level adds to the bar, and the query for other levels.
 export function legendOf({ search, asked, answer: { entries } }: Shown, access: boolean) {
-  if (search) return { kept: search.terms.map(levelsOf).find(Boolean) ?? null, adds: (level: Level) => levelTerm([level]), only: (levels: Level[]) => withLevels(search.terms, levels) };
+  if (search && !search.staged) return { kept: search.terms.map(levelsOf).find(Boolean) ?? null, adds: (level: Level) => levelTerm([level]), only: (levels: Level[]) => withLevels(search.terms, levels) };
   // Lines that came before levels were found have them in a label.
   const name = entries.length && entries.every((e) => !e.meta.structuredMetadata?.detected_level && !e.labels.detected_level && e.labels.level) ? 'level' : undefined;
-  return { kept: levelsIn(asked), adds: (level: Level) => levelStage([level], name, access), only: (levels: Level[]) => onlyLevels(asked, levels, name, access) };
+  const log = search?.terms[0] ?? asked;
+  return { kept: levelsIn(log), adds: (level: Level) => levelStage([level], name, access), only: (levels: Level[]) => withLog(search, onlyLevels(log, levels, name, access)) };
 }
 
 // turned is what a click on a level makes of those that are shown: only it, once more all, and with Ctrl it alone changes.

@@ -1,13 +1,12 @@
 import { queryRange } from '../../api';
 import { Icon } from '../../icons/icon';
 import { Spark } from '../../parts';
-import { onlySelector } from '../../search/terms';
 import { niceStep } from '../../time';
 import { aggregate, type Figure, figures } from '../charts/figures';
 import { unitOf, written } from '../charts/measure';
 import { Note, useLoad, Waiting } from '../load';
 import { loadNumber, whole } from '../table/groups';
-import { asInPipes, type Field, pipeName, unwrapped } from './catalogue';
+import { asInPipes, type Field, pipeName, reading, unwrapped } from './catalogue';
 import type { Acts } from './choices';
 import type { Scope } from './fieldpick';
 
@@ -47,14 +46,8 @@ export function Numbers({ log, field, scope, acts, leave }: Props) {
   if (Number.isNaN(values[0])) return <p class="quiet">No values.</p>;
   const unit = unitOf(query('max', '[1m]'));
   const name = pipeName(field);
-  const sort = () => {
-    acts.sortBy(field.id, name);
-    leave();
-  };
-  // LogQL has no histograms, but a selector alone also begins a search.
-  const terms = acts.terms ?? (onlySelector(log) ? [log] : undefined);
-  const histogram = () => {
-    acts.pipe(`histogram ${name}`, 'lines', terms);
+  const pipe = (pipes: string) => () => {
+    acts.pipe(pipes, 'lines', reading(acts.source, field));
     leave();
   };
   return (
@@ -79,19 +72,18 @@ export function Numbers({ log, field, scope, acts, leave }: Props) {
         <Spark values={course} kind="i" label={`p95 of ${field.title} over time`} />
       </li>
       <li>
-        <button type="button" onClick={sort}>
+        <button type="button" onClick={pipe(`sort ${name} desc`)}>
           <Icon name="arrow-down-wide-narrow" />
           {/^[mun]?s$/.test(unit) ? 'Slowest first' : 'Highest first'}
         </button>
       </li>
-      {terms && (
-        <li>
-          <button type="button" onClick={histogram}>
-            <Icon name="chart-column" />
-            Histogram
-          </button>
-        </li>
-      )}
+
+      <li>
+        <button type="button" onClick={pipe(`histogram ${name}`)}>
+          <Icon name="chart-column" />
+          Histogram
+        </button>
+      </li>
     </ul>
   );
 }

@@ -5,9 +5,8 @@ import { onlyErrors } from '../../level';
 import { addFirst, addMatcher, quote } from '../../logql';
 import { count, plural, short } from '../../units';
 import { Note, useLoad, Waiting } from '../load';
-import { showTable } from '../table/address';
 import { counted, loadGroups, loadNumber } from '../table/groups';
-import { asInPipes, clicked, type Field, isGroup, isLabel, pipeName, withParsers } from './catalogue';
+import { asInPipes, clicked, type Field, isGroup, isLabel, pipeName, reading, withParsers } from './catalogue';
 import type { Acts } from './choices';
 import type { Scope } from './fieldpick';
 
@@ -98,8 +97,7 @@ export function TopValues({ field, loaded, find, acts, leave }: Props) {
     onClick: () => acts.filter(op, clicked(field, value), (query) => query && withParsers(query, [field])),
   });
   const table = () => {
-    if (acts.terms) acts.pipe(`stats count() by ${pipeName(field)} | sort count() desc`);
-    else showTable({ by: field.id, sort: '' });
+    acts.pipe(`stats count() by ${pipeName(field)} | sort count() desc`, 'lines', reading(acts.source, field));
     leave();
   };
   return (

@@ -25,11 +25,11 @@ export function useLive() {
   return { state, query, paused, start, end, stop, pause, on: state !== null && state.status !== 'ended' };
 }
 
-interface Props { live: ReturnType<typeof useLive>; settings: Settings; change: (s: Partial<Settings>) => void; open: string; show: (e: Entry) => void }
+interface Props { live: ReturnType<typeof useLive>; settings: Settings; change: (s: Partial<Settings>) => void; open: string; show: (e: Entry) => void; sortBy: (name: string) => void }
 
 // Live shows the lines that come in. They stay when the tail has ended, until something else is asked. Its levels hide lines and
 // change no query.
-export function Live({ live: { state, query, paused, pause, stop, on }, settings, change, open, show }: Props) {
+export function Live({ live: { state, query, paused, pause, stop, on }, settings, change, open, show, sortBy }: Props) {
   const [kept, setKept] = useState<Level[]>([]);
   if (!state) return null;
   const seen = new Set(state.entries.map(levelOf)), all = levels.filter((l) => seen.has(l));
@@ -48,7 +48,7 @@ export function Live({ live: { state, query, paused, pause, stop, on }, settings
         <Save what={plural(entries.length, 'line')} save={(form) => download(form, entries, settings.columns)} />
         {on ? <button class="b quiet" onClick={pause}><Icon name={paused ? 'play' : 'pause'} />{paused ? 'Resume' : 'Pause'}<kbd class="wide">Space</kbd></button> : <button class="b quiet" onClick={stop}>Back to results</button>}
       </div>
-      {entries.length > 0 ? <LogList query={query} entries={entries} settings={settings} change={change} marked="" open={open} show={show} />
+      {entries.length > 0 ? <LogList query={query} entries={entries} settings={settings} change={change} marked="" open={open} show={show} sortBy={sortBy} />
         : <div class="empty"><h2>{on ? 'Waiting for lines…' : 'No lines received'}</h2><p>{on ? 'New lines appear here as they arrive.' : 'No matching lines arrived during the live tail.'}</p></div>}
     </>
   );

@@ -14,17 +14,15 @@ import { LogRow, type Look } from './logrow';
 import { matcher } from './matches';
 import { meaningOf, saidBy } from './message';
 import { requestIn } from './request';
-import { nameText } from '../../search/write';
 import { Menu, type MenuAt } from '../menu';
 import { Pick } from '../pick';
-import { showLargest } from '../table/address';
 import { Virtual } from './virtual';
 import './lines.css';
 
 interface Props {
   // query is the one that gave the lines; open is the id of the line that stands beside the list.
   query: string; entries: Entry[]; settings: Settings; change: (s: Partial<Settings>) => void; marked: string; open: string; show: (e: Entry) => void;
-  foot?: ComponentChildren; sortBy?: (id: string, name: string) => void;
+  foot?: ComponentChildren; sortBy: (name: string) => void;
 }
 
 // A narrow row has its text below the time; see lines.css.
@@ -34,7 +32,7 @@ const shortest = 2000; // characters of a line that is not folded
 const looked = 200; // lines whose names are offered as columns
 
 // LogList shows lines. Up and Down, or K and J, go from line to line, and Enter opens one beside the list.
-export function LogList({ query, entries, settings, change, marked, open, show, foot, sortBy = showLargest }: Props) {
+export function LogList({ query, entries, settings, change, marked, open, show, foot, sortBy }: Props) {
   const [whole, setWhole] = useState<Set<string>>(new Set());
   const [last, setLast] = useState(''); // the line that had the focus last
   const [menu, setMenu] = useState<MenuAt | null>(null);
@@ -87,7 +85,7 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   const low = (e: Entry) => !wrap && !small && e.line.length <= shortest && !(saidBy(e)?.message || e.line).includes('\n') && !meaningOf(e).exception && !meaningOf(e).error;
   const choose = (c: Column, anchor: Element) => setMenu({
     anchor, title: c.name, choices: [
-      ...(entries.some((e) => conversion(valueOf(e, c.name)) !== null) ? [{ text: 'Sort by highest value', icon: 'arrow-down-wide-narrow' as const, act: () => sortBy(c.name, nameText(c.name)) }] : []),
+      ...(entries.some((e) => conversion(valueOf(e, c.name)) !== null) ? [{ text: 'Sort by highest value', icon: 'arrow-down-wide-narrow' as const, act: () => sortBy(c.name) }] : []),
       ...(columns.indexOf(c.name) > 0 ? [{ text: 'Move left', act: () => change({ columns: moved(columns, c.name, -1) }) }] : []),
       ...(columns.indexOf(c.name) < columns.length - 1 ? [{ text: 'Move right', act: () => change({ columns: moved(columns, c.name, 1) }) }] : []),
       { text: 'Remove column', icon: 'x' as const, act: () => change({ columns: columns.filter((n) => n !== c.name) }) },

@@ -1,24 +1,27 @@
-// What the tables of searches and of LogQL have in common.
 import type { Cell } from '../../api';
 import { Icon } from '../../icons/icon';
 import { type Sort, SortHead } from '../../sort';
-import { shown } from '../../text';
+import { emptyGroup, shown } from '../../text';
+import { local } from '../../time';
 import { type Unit, written } from '../charts/measure';
+import { plain } from '../lines/ansi';
 import { csvCell } from '../lines/csv.mjs';
 import { save } from '../lines/download';
 import './table.css';
 
 // Head describes a column. Only a column of numbers has a unit, which may be empty.
 export interface Head {
-  key: string;
-  title: string;
+  name: string;
   unit?: Unit;
+  isTime: boolean;
+  remove?: () => void;
 }
 
 interface Props {
   heads: Head[];
   rows: Cell[][];
-  sort: Sort<string>;
+  // sort is missing if the rows are lines, and not groups.
+  sort?: Sort<string>;
   busy: boolean;
   // bar returns the length of a row's bar, from 0 to 1.
   bar?: (row: Cell[]) => number;
@@ -26,14 +29,32 @@ interface Props {
 }
 
 export function Grid({ heads, rows, sort, busy, bar, pick }: Props) {
-  const cell = (value: Cell, i: number) => {
-    const { key, unit } = heads[i];
-    const isText = typeof value === 'string';
-    const text = isText ? shown(value) || '(none)' : value === null ? '–' : written(value, unit ?? '');
+  const head = ({ name, unit, remove }: Head) => {
+    if (!sort) return <th key={name}>{name}</th>;
+    const label = `Remove the ${unit === undefined ? 'grouping by' : 'column'} ${name}`;
+    const after = remove && (
+      <button type="button" class="b tiny quiet" aria-label={label} title={label} onClick={remove}>
+        <Icon name="x" />
+      </button>
+    );
     return (
-      <td key={key} class={isText ? '' : 'num'} title={String(value ?? '')}>
-        {isText || (pick && !i) ? (
-          <button type="button" class={value === '' ? 'quiet' : 'cut'} tabIndex={i ? -1 : 0}>
+      <SortHead key={name} sort={sort} column={name} class={unit === undefined ? '' : 'num'} after={after}>
+        {name}
+      </SortHead>
+    );
+  };
+  const textOf = (value: Cell, { unit = '', isTime }: Head) => {
+    if (typeof value !== 'string') return value === null ? '–' : written(value, unit);
+    if (isTime) return local(Date.parse(value), !sort || value.includes('.'));
+    return shown(plain(value)) || (sort ? emptyGroup : '');
+  };
+  const cell = (value: Cell, i: number) => {
+    const isText = typeof value === 'string';
+    const text = textOf(value, heads[i]);
+    return (
+      <td key={i} class={isText ? '' : 'num'} title={String(value ?? '')}>
+        {pick && (isText || !i) ? (
+          <button type="button" class={value === '' ? 'quiet' : heads[i].isTime ? '' : 'cut'} tabIndex={i ? -1 : 0}>
             {text}
           </button>
         ) : (
@@ -48,11 +69,7 @@ export function Grid({ heads, rows, sort, busy, bar, pick }: Props) {
       <table>
         <thead>
           <tr>
-            {heads.map(({ key, title, unit }) => (
-              <SortHead key={key} sort={sort} column={key} class={unit === undefined ? '' : 'num'}>
-                {title}
-              </SortHead>
-            ))}
+            {heads.map(head)}
             {bar && <td />}
           </tr>
         </thead>
@@ -69,23 +86,8 @@ export function Grid({ heads, rows, sort, busy, bar, pick }: Props) {
   );
 }
 
-// Removable is a part of a table that a click removes.
-export const Removable = ({ what, name, remove }: { what: string; name: string; remove: () => void }) => (
-  <button type="button" class="b" aria-label={`Remove the ${what} ${name}`} onClick={remove}>
-    {name}
-    <Icon name="x" />
-  </button>
-);
-
-export const SaveTable = ({ act }: { act: () => void }) => (
-  <button type="button" class="b quiet" title="Download the table as CSV" onClick={act}>
-    <Icon name="download" />
-    CSV
-  </button>
-);
-
 export function saveTable(heads: Head[], rows: Cell[][], incomplete: boolean) {
   const line = (row: Cell[]) => `${row.map((cell) => csvCell(String(cell ?? ''))).join()}\n`;
-  const text = [heads.map(({ title }) => title), ...rows].map(line).join('');
+  const text = [heads.map(({ name }) => name), ...rows].map(line).join('');
   save(incomplete ? 'table-incomplete.csv' : 'table.csv', 'text/csv', text);
 }

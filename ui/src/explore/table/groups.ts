@@ -7,14 +7,11 @@ import { withoutErrors } from '../fields/catalogue';
 // one, and a log query has it the other way round. An offset of a nanosecond makes them equal.
 export const whole = ({ start, end }: Times) => `[${lengthOf(start, end)}] offset 1ns`;
 
-export const groupingBy = (names: string[]) => `by (${names.join(', ')})`;
-
 export const counted = (log: string, names: string[], times: Times) =>
-  `sum ${groupingBy(names)} (count_over_time(${log} ${withoutErrors} ${whole(times)}))`;
+  `sum by (${names.join(', ')}) (count_over_time(${log} ${withoutErrors} ${whole(times)}))`;
 
 interface Answer {
   data: { result: { metric: Labels; value: [number, string] }[] };
-  warnings?: string[];
 }
 
 const instant = (query: string, { end }: Times, signal?: AbortSignal, tags = 'Source=ui') =>
@@ -24,39 +21,37 @@ const instant = (query: string, { end }: Times, signal?: AbortSignal, tags = 'So
 export const loadNumber = async (query: string, times: Times, signal?: AbortSignal, tags?: string) =>
   Number((await instant(query, times, signal, tags)).data.result[0]?.value[1]);
 
-export interface Group {
+interface Group {
   // values has a value for each name. The value is empty if the lines lack the field.
   values: string[];
   numbers: Record<string, number>;
 }
 
-export interface Groups {
+interface Groups {
   rows: Group[];
   // total is the number of groups in the range. It exceeds the number of rows if the rows are cut.
   total: number;
-  warnings: string[];
 }
 
 const mostRows = 200;
 
 // loadGroups evaluates a query for each column. The column "count" must be among them: it has all groups. If there are
-// too many groups, the store ranks all of them by one column, and the other columns are evaluated for the best ones.
+// too many groups, the other columns are evaluated for the most frequent ones.
 export async function loadGroups(
   names: string[],
   columns: Record<string, string>,
   times: Times,
   signal: AbortSignal,
-  { column = 'count', down = true } = {},
 ): Promise<Groups> {
   const ask = (query: string) => instant(query, times, signal);
-  const counts = await ask(`topk(${mostRows}, ${columns.count})`);
+  const best = `topk(${mostRows}, ${columns.count})`;
+  const counts = await ask(best);
   const found = counts.data.result.length;
   const total = found < mostRows ? found : await loadNumber(`count(${columns.count})`, times, signal);
-  const best = `${down ? 'topk' : 'bottomk'}(${mostRows}, ${columns[column]})`;
   const answers = await Promise.all(
     Object.entries(columns).map(([name, query]) => {
-      if (name === 'count' && (total === found || (column === name && down))) return counts;
-      return ask(total === found ? query : name === column ? best : `${query} and on (${names.join(', ')}) ${best}`);
+      if (name === 'count') return counts;
+      return ask(total === found ? query : `${query} and on (${names.join(', ')}) ${best}`);
     }),
   );
   const rows = new Map<string, Group>();
@@ -68,9 +63,5 @@ export async function loadGroups(
       rows.get(key)!.numbers[name] = Number(value[1]);
     }
   }
-  return {
-    rows: [...rows.values()],
-    total,
-    warnings: [...new Set(answers.flatMap((answer) => answer.warnings ?? []))],
-  };
+  return { rows: [...rows.values()], total };
 }

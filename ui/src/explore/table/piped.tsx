@@ -1,21 +1,32 @@
 // The table of a search. Each control writes another search into the query bar.
 import { useState } from 'preact/hooks';
-import { type Cell, searchTable } from '../../api';
+import { type Cell, type Column, searchTable } from '../../api';
 import { Icon } from '../../icons/icon';
+import { fromNs, inAddress } from '../../instants';
 import { anyError } from '../../level';
 import { Loading, Notice } from '../../parts';
-import { chartable, figure, isSort, type Stats, sortedBy, statsOf, withStats } from '../../search/pipes';
-import { type Search, withPipes } from '../../search/refine';
+import {
+  chartable,
+  figure,
+  groupText,
+  isSort,
+  type Stats,
+  seriesGroups,
+  sortedBy,
+  statsOf,
+  withStats,
+} from '../../search/pipes';
+import { hasSubsearch, type Search, withPipes } from '../../search/refine';
 import { nameText } from '../../search/write';
-import { count } from '../../units';
+import { plural } from '../../units';
 import type { Asked } from '../asked';
 import { figures as functions } from '../charts/figures';
 import { unitNamed } from '../charts/measure';
-import { type Field, isGroup, isNumber, pipeName } from '../fields/catalogue';
-import { FieldPick } from '../fields/fieldpick';
+import { type Field, isGroup, isNumber, pipeName, reading } from '../fields/catalogue';
+import { FieldPick, fieldOptions } from '../fields/fieldpick';
 import { Pick } from '../pick';
 import type { Shown } from '../shown';
-import { Grid, Removable, SaveTable, saveTable } from './grid';
+import { Grid, type Head, saveTable } from './grid';
 import { linesOfRow } from './rowlines';
 
 interface Props {
@@ -29,9 +40,8 @@ interface Props {
 
 export function PipedTable({ shown, edited, stale, fields, run }: Props) {
   const search = shown.search!;
-  const { histogram, steps } = search.pipes!;
-  const { columns, rows, groups, cut, warnings } = shown.table!;
-  const { by } = statsOf(search);
+  const { histogram, steps, figures, groups: by } = search.pipes!;
+  const { columns, rows, groups, cut, intervals } = shown.table!;
   const [status, setStatus] = useState<{ busy?: boolean; error?: string }>({});
   // finish does the rest of a click, unless the user has gone elsewhere meanwhile.
   const finish = <T,>(loading: Promise<T>, act: (loaded: T) => void) => {
@@ -45,11 +55,34 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
       .catch((error) => setStatus({ error: error.message }));
   };
 
-  const heads = columns.map(({ name, unit }, i) => ({
-    key: name,
-    title: name,
-    unit: i < by.length ? undefined : unitNamed(unit),
-  }));
+  const isList = !histogram && !figures.length;
+  const stats = statsOf(edited);
+  const heads = columns.map(({ name, unit }): Head => {
+    const group = by.find((g) => g.name === name);
+    const without = group
+      ? { by: stats.by.filter((text) => text !== groupText(group)) }
+      : { figures: stats.figures.filter((f) => f.name !== name) };
+    const isRemovable = !histogram && !search.pipes!.fields && (group || stats.figures.length > 1);
+    return {
+      name,
+      unit: group || isList ? undefined : unitNamed(unit),
+      isTime: unit === 'time',
+      remove: isRemovable ? () => run(withStats(edited, without)) : undefined,
+    };
+  });
+  const position = ({ name }: Column) => columns.findIndex((column) => column.name === name);
+  // The pipe fields may have left out a group.
+  const hasLines = !isList && by.every((group) => position(group) >= 0);
+  const showLines = (row: Cell[]) => {
+    const [start, end] = intervals?.[row[heads.findIndex((head) => head.isTime)]!]?.map(fromNs) ?? [];
+    const range = end ? { range: { from: inAddress(start), to: inAddress(end) } } : null;
+    const values = histogram ? row : seriesGroups(search.pipes).map((group) => row[position(group)]);
+    // In a shorter range a subsearch would find other values.
+    const source = range && hasSubsearch(search.logql) ? { ...search, terms: [search.logql], staged: true } : search;
+    finish(linesOfRow(source, values, range ? { start, end } : shown, columns), (q) =>
+      run(q, { tab: 'lines', ...range }),
+    );
+  };
   const order = steps.findLast(isSort);
   const set = (name: string, down: boolean) => {
     const next = sortedBy(steps, name, down);
@@ -57,22 +90,34 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
     run(histogram ? withPipes(search.terms, ofHistogram) : withStats(edited, { steps: next }));
   };
   const download = () =>
-    finish(cut ? searchTable({ q: search.text }, shown) : Promise.resolve({ rows, warnings }), (all) =>
-      saveTable(heads, all.rows, all.warnings.length > 0),
+    finish(
+      cut ? searchTable({ q: search.text, direction: shown.direction }, shown) : Promise.resolve(shown.table!),
+      (all) => {
+        saveTable(heads, all.rows, all.cut || all.warnings.length > 0);
+        if (all.cut)
+          setStatus({
+            error: `The file contains only the first ${plural(all.rows.length, 'row')}. Narrow the search or the time range.`,
+          });
+      },
     );
   const most = Math.max(...rows.map((row) => Number(row[2])));
-  const extent = `${rows.length < groups ? `${rows.length} of ` : ''}${count(groups)} ${histogram ? 'bucket' : 'group'}`;
+  const noun = histogram ? 'bucket' : intervals ? 'row' : 'group';
+  const extent = isList
+    ? `${cut ? 'Showing only the first ' : ''}${plural(rows.length, 'line')}.`
+    : `${rows.length < groups ? `${rows.length} of ` : ''}${plural(groups, noun)} in the whole time range.`;
   return (
     <>
       <div class="tools grouping">
-        {!histogram && <Columns edited={edited} fields={fields} run={run} />}
+        {figures.length > 0 && <Columns edited={edited} fields={fields} run={run} />}
         <FieldPick
           icon="chart-column"
           label="Histogram of"
           text={histogram && `Histogram of ${histogram}`}
           fields={fields.filter(isNumber)}
-          none={histogram && '(none)'}
-          pick={(field) => run(withPipes(search.terms, field ? `histogram ${pipeName(field)}` : 'stats count()'))}
+          none={histogram && 'No histogram'}
+          pick={(field) =>
+            run(withPipes(reading(search.terms, field), field ? `histogram ${pipeName(field)}` : 'stats count()'))
+          }
         />
         <span class="grow" />
         {chartable(search.pipes).length > 0 && (
@@ -81,33 +126,48 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
             Chart
           </button>
         )}
-        <SaveTable act={download} />
+        <button type="button" class="b quiet" title="Download the table as CSV" onClick={download}>
+          <Icon name="download" />
+          CSV
+        </button>
       </div>
       <Loading on={!!status.busy} />
       {status.error && <Notice kind="bad">{status.error}</Notice>}
       <p class="extent quiet" role="status">
-        {by.length || histogram
-          ? `${extent}${groups === 1 ? '' : 's'} in the whole time range. Click a row to see its lines.`
+        {by.length || !figures.length
+          ? `${extent}${hasLines ? ' Click a row to see its lines.' : ''}`
           : 'Choose a field under “Group by” to get a row for each of its values.'}
-        {cut && ' The download has the other rows.'}
+        {cut && ' Download the CSV for more.'}
       </p>
       <Grid
         heads={heads}
         rows={rows}
-        sort={{ by: order?.columns[0] ?? '', down: !!order?.descending, set }}
+        sort={isList ? undefined : { by: order?.columns[0] ?? '', down: !!order?.descending, set }}
         busy={stale}
         bar={histogram ? (row) => Number(row[2]) / most : undefined}
-        pick={(row: Cell[]) => finish(linesOfRow(search, row, shown, columns), (q) => run(q, { tab: 'lines' }))}
+        pick={hasLines ? showLines : undefined}
       />
     </>
   );
 }
 
-// Columns adds and removes the groups and the figures of a table.
+const timeGroups = { '_time:1m': 'minute', '_time:1h': 'hour', '_time:1d': 'day', '_time:1w': 'week' };
+
+// Columns adds groups and figures to a table.
 function Columns({ edited: search, fields, run }: Pick<Props, 'edited' | 'fields' | 'run'>) {
   const { by, figures, steps } = statsOf(search);
-  const edit = (change: Partial<Stats>) => run(withStats(search, change));
-  const add = (...more: Stats['figures']) => edit({ figures: [...figures, ...more] });
+  const edit = (change: Partial<Stats>, field?: Field | null) =>
+    run(withStats({ ...search, terms: reading(search.terms, field) }, change));
+  const add = (more: string[], field?: Field | null) =>
+    edit({ figures: [...figures, ...more.map((text) => figure(text))] }, field);
+  // Rows by time are in the order of time, and others begin with the largest group.
+  const group = (id: string) => {
+    const field = fields.find((f) => f.id === id);
+    const others = seriesGroups(search.pipes).map(groupText);
+    if (!field) return edit({ by: [id, ...others], steps: steps.every(isSort) ? [] : steps });
+    const hasOrder = steps.length > 0 || others.length < by.length;
+    edit({ by: [...by, pipeName(field)], steps: hasOrder ? steps : sortedBy([], figures[0].name, true) }, field);
+  };
   const measured = new Set(search.pipes!.figures.flatMap(({ field }) => field ?? []));
   const offers = [
     ['Share of errors', `share(${anyError})`],
@@ -120,32 +180,15 @@ function Columns({ edited: search, fields, run }: Pick<Props, 'edited' | 'fields
   ].filter(([, text]) => !figures.some((f) => f.text === text));
   return (
     <>
-      {by.map((name) => (
-        <Removable
-          key={name}
-          what="grouping by"
-          name={name}
-          remove={() => edit({ by: by.filter((n) => n !== name) })}
-        />
-      ))}
-      <FieldPick
-        icon="plus"
-        label="Group by"
-        fields={fields.filter((field) => isGroup(field) && !by.includes(pipeName(field)))}
-        pick={(field) =>
-          edit({ by: [...by, pipeName(field!)], steps: steps.length ? steps : sortedBy([], figures[0].name, true) })
-        }
-      />
-      {figures.length > 1 &&
-        figures.map((f) => (
-          <Removable
-            key={f.name}
-            what="column"
-            name={f.name}
-            remove={() => edit({ figures: figures.filter((other) => other !== f) })}
-          />
+      <Pick icon="plus" label="Group by" text="Group by" pick={group}>
+        {Object.entries(timeGroups).map(([text, title]) => (
+          <option key={text} value={text}>
+            Time: {title}
+          </option>
         ))}
-      <Pick icon="plus" label="Function" text="Function" pick={(text) => add(figure(text))}>
+        {fieldOptions(fields.filter((field) => isGroup(field) && !by.includes(pipeName(field))))}
+      </Pick>
+      <Pick icon="plus" label="Function" text="Function" pick={(text) => add([text])}>
         {offers.map(([title, text]) => (
           <option key={text} value={text}>
             {title}
@@ -156,7 +199,12 @@ function Columns({ edited: search, fields, run }: Pick<Props, 'edited' | 'fields
         icon="timer"
         label="Percentiles of"
         fields={fields.filter(isNumber)}
-        pick={(field) => add(...['p50', 'p95', 'p99'].map((name) => figure(`${name}(${pipeName(field!)})`)))}
+        pick={(field) =>
+          add(
+            ['p50', 'p95', 'p99'].map((name) => `${name}(${pipeName(field!)})`),
+            field,
+          )
+        }
       />
     </>
   );

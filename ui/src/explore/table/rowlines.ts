@@ -1,7 +1,7 @@
 // The query for the lines that a row or a bar has counted.
 import { type Cell, type Column, searchTable, type Times } from '../../api';
 import { logPart } from '../../logql';
-import { groupFilter } from '../../search/pipes';
+import { groupFilter, seriesGroups } from '../../search/pipes';
 import { type Search, withPipes } from '../../search/refine';
 import { labelTerm, nameText } from '../../search/write';
 import { unitNamed } from '../charts/measure';
@@ -10,18 +10,21 @@ import { counted, loadNumber } from './groups';
 // linesOfRow returns a search if that finds exactly the lines, and else LogQL. A term may find more, because a line
 // counts under its first value only, but matches each of its values. So both are counted. columns are those of a
 // histogram.
-export async function linesOfRow({ terms, pipes }: Search, row: Cell[], times: Times, columns: Column[] = []) {
-  const { groups, histogram, count } = pipes!;
+export async function linesOfRow({ terms, pipes, staged }: Search, row: Cell[], times: Times, columns: Column[] = []) {
+  const { histogram, count } = pipes!;
+  const groups = seriesGroups(pipes);
   const unit = columns[0]?.unit.endsWith('seconds') ? unitNamed(columns[0].unit) : '';
   const own = histogram
     ? [`${nameText(histogram)}:[${row[0]}${unit} TO ${row[1]}${unit}}`]
     : groups.map(({ name }, i) => labelTerm(nameText(name), String(row[i])));
-  const search = withPipes([...terms, ...own]);
-  if (!own.length) return search;
+  if (!own.length) return withPipes(terms);
 
   const exact = histogram
     ? `${logPart(columns[2].logql!)} | ${columns[0].label} == ${row[0]}`
     : `${logPart(count!)} | ${groupFilter(groups, row)}`;
+  // Terms cannot follow stages, but these have mostly set the labels already.
+  if (staged && histogram) return exact;
+  const search = staged ? withPipes(terms, groupFilter(groups, row)) : withPipes([...terms, ...own]);
   const agrees = await Promise.all([
     searchTable({ q: `${search} | stats count` }, times),
     loadNumber(counted(exact, [], times), times),
