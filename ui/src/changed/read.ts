@@ -21,6 +21,8 @@ export interface Row {
   also?: { service?: string; name?: string; value: string; title?: string; level?: string; change?: string; since?: string; lines: number; logql: string }[]; also_count?: number;
   // events are the deployments, settings and jobs just before the change. until is when a silent service went on writing.
   events?: { service: string; value: string; at: string; logql: string }[]; until?: string;
+  // earlier is the baseline of this row alone, if the store has looked further back for its service.
+  earlier?: Progress['earlier'];
 }
 
 // nowFrom is the part of a course at which this time begins: the other time stands before it, also if it was on another day.
@@ -70,12 +72,13 @@ export async function readChanged(c: Compared & { automatic?: boolean; quick?: b
     for await (const line of c.quick ? (await res.text()).split('\n').filter(Boolean) : lines(res.body!)) {
       const said = JSON.parse(line);
       if (said.error) throw new Error(said.error);
+      const earlier = said.other_start && { otherFrom: instant(said.other_start), otherTo: instant(said.other_end) };
       if (said.kind) {
-        const row: Row = { ...said, since: instant(said.since), course: said.course ?? [], level: said.level ?? '', lines: said.lines ?? 0, otherLines: said.other_lines ?? 0, spread: said.spread ?? [], otherSpread: said.other_spread ?? [], with: said.with ?? [], change: said.change ?? (said.other === 0 && said.kind !== 'number' ? 'new' : '') };
+        const row: Row = { ...said, earlier, since: instant(said.since), course: said.course ?? [], level: said.level ?? '', lines: said.lines ?? 0, otherLines: said.other_lines ?? 0, spread: said.spread ?? [], otherSpread: said.other_spread ?? [], with: said.with ?? [], change: said.change ?? (said.other === 0 && said.kind !== 'number' ? 'new' : '') };
         // A row that comes once more has later figures, and its place in the order.
         rows.delete(keyOf(row));
         rows.set(keyOf(row), row);
-      } else progress = { read: said.read ?? progress.read, of: said.of ?? progress.of, leftOut: said.left_out ?? progress.leftOut, warnings: [...new Set([...progress.warnings, ...said.warnings ?? []])], lines: said.lines, earlier: said.other_start && { otherFrom: instant(said.other_start), otherTo: instant(said.other_end) } };
+      } else progress = { read: said.read ?? progress.read, of: said.of ?? progress.of, leftOut: said.left_out ?? progress.leftOut, warnings: [...new Set([...progress.warnings, ...said.warnings ?? []])], lines: said.lines, earlier };
       waiting ||= window.setTimeout(soFar, 100);
     }
   } finally {

@@ -5,6 +5,7 @@ import { isMetric, logPart } from '../logql';
 import { Axis, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
 import { clockText } from '../span';
+import { between } from '../time';
 import { bytes, count, number, plural, seconds } from '../units';
 import type { Compared } from './open';
 import { PatternText } from './pattern';
@@ -32,10 +33,11 @@ const colour = (r: Row) => { const l = toLevel(r.level); return l === 'error' ||
 
 // What says what a row is about: a text with its places for values, or a field with its value.
 function What({ row }: { row: Row }) {
-  const { kind, name, value, level, whole, change, until, tail } = row;
+  const { kind, name, value, level, whole, change, until, tail, earlier } = row;
   const notes = [
     change === 'level' && `level was ${row.other_level ?? 'different'}`, hasStopped(row) && row.lines > 0 && (until ? `resumed at ${clockText(instant(until))}` : 'stopped within this range'),
     kind === 'number' && value && `in ${value.replaceAll('<_>', '…')}`, tail && `typically ${figure(row, tail.median)}`, row.with.length > 0 && `with ${row.with.join(', ').replaceAll('<_>', '…')}`,
+    earlier && `compared with ${between(earlier.otherFrom, earlier.otherTo)}`,
   ].filter(Boolean);
   return (
     <>
@@ -112,8 +114,8 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
   const order = sortOf<Order>(['new', 'since'], 'new').by;
   const [open, setOpen] = useState<Record<string, boolean>>({});
   const groups = order === 'new' ? byService(rows) : [...rows].sort((a, b) => a.since - b.since).map((r) => [r]);
-  const inside = { '--from': `${100 * nowFrom(asked)}%` }, joined = asked.otherTo === asked.from;
-  const scale = (asked.to - asked.from) / (asked.otherTo - asked.otherFrom);
+  const joined = asked.otherTo === asked.from;
+  const scaleOf = ({ otherFrom, otherTo }: Row['earlier'] = asked) => (asked.to - asked.from) / (otherTo - otherFrom), scale = scaleOf();
   const sort = (by: Order, text: string) => <button type="button" onClick={() => setSort(by, by === 'new')}>{text}</button>;
   return (
     <div class="scroll" tabIndex={0} aria-label="Differences" role="region">
@@ -123,9 +125,9 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
           <th aria-sort={order === 'new' ? 'descending' : 'none'} title="Largest changes first">{sort('new', 'Change')}</th>
           <th class="num"><span class="side">This range</span></th><th class="num"><span class="side then">Baseline</span></th>
         </tr></thead>
-        <tbody style={inside}>
+        <tbody>
           {groups.flatMap((all) => all.slice(0, open[all[0].service] ? mostRows : mostFolded).map((r, i) => (
-            <tr key={keyOf(r)} class={i ? 'also' : ''}>
+            <tr key={keyOf(r)} class={i ? 'also' : ''} style={{ '--from': `${100 * nowFrom({ ...asked, ...r.earlier })}%` }}>
               <td class="service"><span class={i ? 'unseen' : ''}>{r.service}</span></td>
               <td class="since">{r.since ? clockText(r.since, r.since % 60e3 !== 0) : ''}</td>
               <td class="what">
@@ -135,7 +137,7 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
                 {logPart(r.logql) && (r.kind !== 'number' || isMetric(r.logql)) && <span class="acts">{without(asked.query, r) && <button type="button" class="b tiny quiet" aria-label="Exclude these lines" title="Compare again without these lines" onClick={() => again(without(asked.query, r))}><Icon name="equal-not" /></button>}<button type="button" class="b tiny quiet" aria-label="Show as chart" title="Show as chart" onClick={() => find(r.kind === 'number' && !r.tail ? r.logql : `sum(count_over_time(${logPart((r.tail ?? r).logql)} [$__auto]))`)}><Icon name="chart-column" /></button></span>}
               </td>
               <td class="course"><Spark values={r.course} kind={colour(r)} label="over time" /></td>
-              <Figures row={r} scale={scale} />
+              <Figures row={r} scale={scaleOf(r.earlier)} />
             </tr>
           )))}
           {!done && [62, 48, 71, 55].map((w) => <tr class="wait" key={w}><td colSpan={7}><div class="skeleton" style={{ width: `${w}%` }} /></td></tr>)}
