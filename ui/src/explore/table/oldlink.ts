@@ -5,27 +5,34 @@ import { nameText } from '../../search/write';
 import { amend, param } from '../../url';
 import { accessParser } from '../fields/access';
 import { type Field, pipeName, reading } from '../fields/catalogue';
+import { rewritesLines } from '../fields/clicks';
 
 // A marked line stands among the lines of its time, so it cancels the order.
 export const isOldLink = () => param('tab') === 'table' || !!(param('top') && !param('line'));
 
 // upgradeLink replaces the address. terms and log are the query of the link, and fields is its catalogue.
 export function upgradeLink(terms: string[], log: string, fields: Field[]) {
+  const stages: string[] = [];
   const nameOf = (id: string) => {
     const field = fields.find((f) => f.id === id);
     if (!field) return nameText(id);
-    // The parameters meant one field. In a pipe, these names would also stand for the fields of other formats.
-    if (id.endsWith('(access log)') || (id === 'duration' && field.sources[0] === 'access')) {
-      const label = field.name === 'duration' ? 'request_seconds' : 'response_bytes';
-      terms = [`${log} ${accessParser(field.name, label)}`];
-      return label;
+    // The parameters meant one field. In a pipe, these names would also stand for the fields of other formats, so a
+    // stage gives the field a name of its own.
+    const { name, sources } = field;
+    const parsers = sources.filter((from) => ['json', 'logfmt', 'access'].includes(from));
+    const isShared = ['level', 'duration'].includes(name) || fields.some((f) => f !== field && f.name === name);
+    if (!isShared || !parsers.length) {
+      terms = reading(terms, field);
+      return pipeName(field);
     }
-    const isShared = id === 'level' || id === 'duration' || fields.some((f) => f.id === `${id} (access log)`);
-    terms = reading(terms, field);
-    return isShared && ['json', 'logfmt'].includes(field.sources[0]) ? `${id}_extracted` : pipeName(field);
+    const label = name === 'duration' && parsers[0] === 'access' ? 'request_seconds' : `logged_${name}`;
+    for (const from of parsers)
+      stages.push(from === 'access' ? accessParser(name, label) : `| ${from} ${label}="${name}"`);
+    return label;
   };
   const isTable = param('tab') === 'table';
   const pipes = isTable ? tableOf(nameOf) : `sort ${nameOf(param('top'))} desc`;
+  if (stages.length) terms = [[rewritesLines(log) ? terms[0] : log, ...stages].join(' ')];
   amend({ q: withPipes(terms, pipes), by: '', of: '', top: '', sort: '', ...(isTable && { tab: '' }) });
 }
 
