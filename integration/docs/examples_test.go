@@ -43,7 +43,7 @@ func TestHowTo(t *testing.T) {
 	page := documents(t)[howToPage]
 	run := withSampleLines(t, strings.Split(page, "```")[1])
 	examples := transcript.FindAllStringSubmatch(page, -1)
-	require.NotEmpty(t, examples)
+	require.GreaterOrEqual(t, len(examples), 20)
 	for _, example := range examples {
 		assert.Equal(t, example[2], run(example[1]), example[1])
 	}
