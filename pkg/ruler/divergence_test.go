@@ -34,7 +34,7 @@ func TestShared(t *testing.T) {
 		require.Empty(t, s.Warnings("acme"), "it may have been written a moment ago")
 		time.Sleep(2 * confirm)
 		synctest.Wait()
-		require.Contains(t, s.Warnings("acme")[0], ": those of b differ")
+		require.Contains(t, s.Warnings("acme")[0], "the rules on b differ")
 		require.NotEmpty(t, s.Warnings("theirs"))
 		require.Empty(t, s.Warnings("same"))
 		other = own

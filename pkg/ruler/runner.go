@@ -169,7 +169,7 @@ func (run *runner) waitFor(ctx context.Context, next *time.Time) bool {
 func (run *runner) since(ts *time.Time) time.Duration {
 	now := run.r.now()
 	if step := run.clock.Step(now); step != 0 {
-		run.r.log.Debug("clock was stepped, rule group follows", "group", run.key.group, "step", step)
+		run.r.log.Debug("system clock jumped, rescheduling rule group", "group", run.key.group, "step", step)
 		run.eval.ShiftTimes(step)
 		run.r.dirty.Store(true)
 		*ts = run.evalTimestamp(ts.Add(step))

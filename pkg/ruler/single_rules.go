@@ -62,7 +62,7 @@ func (m *Cluster) ChangeRule(ctx context.Context, tenant, namespace string, chan
 	case !m.Writable():
 		return errLocalStore
 	case change.Group == "" || change.Old == nil && change.New == nil:
-		return invalid("a change of a rule needs a group, and an old rule, a new rule or both")
+		return invalid("to change a rule, give its group and the old rule, the new rule or both")
 	case len(namespace) > maxName || len(change.Group) > maxName:
 		return errLongName
 	}

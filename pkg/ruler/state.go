@@ -196,7 +196,7 @@ func decodeState(body []byte) (savedState, error) {
 		return state, err
 	}
 	if state.Version != stateVersion {
-		return state, fmt.Errorf("version %d of the state, not %d", state.Version, stateVersion)
+		return state, fmt.Errorf("unsupported alert state version %d, expected %d", state.Version, stateVersion)
 	}
 	return state, nil
 }

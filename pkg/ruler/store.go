@@ -119,7 +119,7 @@ func (e strayFilesError) Error() string {
 	if len(e) > most {
 		names += fmt.Sprintf(" and %d others", len(e)-most)
 	}
-	return fmt.Sprintf("%s: not evaluated, since the rules of the only tenant are in the directory %s beside: move the files into it, or remove them", names, tenant.Default)
+	return fmt.Sprintf("%s: not evaluated, because rules are read from the tenant's directory %s: move the files there, or remove them", names, tenant.Default)
 }
 
 // unreadError is a failure to list or read a source: its groups are unknown.
@@ -145,7 +145,7 @@ func (s *Store) load(ctx context.Context, tenant string, onlyNames bool) loaded 
 		for _, e := range entries {
 			key := [3]string{e.tenant, e.namespace, e.group.Name}
 			if other, ok := seen[key]; ok {
-				out.errs = append(out.errs, fmt.Errorf("%s: group %q of namespace %q is already there, in %s", e.file, e.group.Name, e.namespace, other))
+				out.errs = append(out.errs, fmt.Errorf("%s: group %q of namespace %q is already defined in %s", e.file, e.group.Name, e.namespace, other))
 				continue
 			}
 			seen[key] = e.file

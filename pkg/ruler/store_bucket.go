@@ -284,7 +284,7 @@ func (o *groupLoader) decode(key, id, namespace, group string, body []byte) ([]s
 		return nil, []error{fmt.Errorf("cannot read rule group %s: %w", key, err)}
 	}
 	if g.Name != group {
-		return nil, []error{fmt.Errorf("rule group %s calls itself %q, its key says %q", key, g.Name, group)}
+		return nil, []error{fmt.Errorf("rule group %s is named %q in its content, but %q in its key", key, g.Name, group)}
 	}
 	if errs := g.Validate(); len(errs) > 0 {
 		return nil, []error{fmt.Errorf("rule group %s: %w", key, errors.Join(errs...))}

@@ -54,7 +54,7 @@ func (c *Config) Validate() error {
 		}
 	}
 	if c.QueueCapacity < 1 || c.Timeout <= 0 || c.RefreshInterval <= 0 || c.MinBackoff <= 0 {
-		return errors.New("the queue, the time-out and the intervals of Alertmanagers must be above 0")
+		return errors.New("the Alertmanager queue capacity, timeout and intervals must be greater than 0")
 	}
 	if err := c.Client.Validate(); err != nil {
 		return fmt.Errorf("cannot use the settings of Alertmanagers: %w", err)

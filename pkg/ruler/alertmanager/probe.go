@@ -74,7 +74,7 @@ func fetchStatus(ctx context.Context, client *http.Client, cfg Config, address s
 		VersionInfo struct{ Version string }
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&answer); err != nil {
-		return "", fmt.Errorf("it is no Alertmanager: %w", err)
+		return "", fmt.Errorf("it is not an Alertmanager: %w", err)
 	}
 	return answer.VersionInfo.Version, nil
 }

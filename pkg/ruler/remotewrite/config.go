@@ -47,7 +47,7 @@ func (t *Target) Validate() error {
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
 		return fmt.Errorf("remote write %s: url must be an http or https URL", t.Name)
 	case t.Timeout <= 0 || t.MaxSamples < 1 || t.MinBackoff <= 0 || t.MaxBackoff < t.MinBackoff:
-		return fmt.Errorf("remote write %s: time-outs, batches and pauses must be above 0", t.Name)
+		return fmt.Errorf("remote write %s: timeouts, batch sizes and backoffs must be greater than 0", t.Name)
 	}
 	if err := t.Client.Validate(); err != nil {
 		return fmt.Errorf("remote write %s: %w", t.Name, err)

@@ -29,7 +29,7 @@ type Writers struct {
 }
 
 // ErrStopped is returned by Append while Run does not run.
-var ErrStopped = errors.New("remote write does not run")
+var ErrStopped = errors.New("remote write is not running")
 
 // New returns Writers that send while Run runs.
 func New(cfg Config, reg prometheus.Registerer, log *slog.Logger) (*Writers, error) {

@@ -13,13 +13,13 @@ const evaluationDelayKey = "evaluation_delay"
 
 // foreignKeys are the keys of other rulers that are accepted, with the reason why each has no effect.
 var foreignKeys = map[string]string{
-	"align_evaluation_time_on_interval": "the evaluations of the groups are spread over the interval",
+	"align_evaluation_time_on_interval": "group evaluations are spread over the interval",
 	evaluationDelayKey:                  "write one duration as the query_offset of the group",
-	"namespace":                         "the namespace is that of the file or of the request",
+	"namespace":                         "the namespace comes from the file or the request",
 	"partial_response_strategy":         "a rule with an incomplete result fires alerts, and resolves none",
 	"remote_write":                      "samples go to the receivers in ruler.remote_write",
 	"source_tenants":                    "a rule reads the lines of its own tenant",
-	"user":                              "the tenant is that of the directory or of the request",
+	"user":                              "the tenant comes from the directory or the request",
 }
 
 // Warnings returns a warning for each key of the group or of its rules that has no effect.

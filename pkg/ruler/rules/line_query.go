@@ -17,7 +17,7 @@ const (
 	errorDetailsLabel = "__error_details__"
 )
 
-var errUnwrapErrors = errors.New(`the expression tells the kinds of errors apart behind unwrap, ` +
+var errUnwrapErrors = errors.New(`the expression filters or groups by the type of error after unwrap, ` +
 	`which a log query cannot do: write | __error__="" there`)
 
 // lineSource describes the lines of a log query whose labels are selected, in the window that ends at the time of an

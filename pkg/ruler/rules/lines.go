@@ -27,7 +27,7 @@ const (
 	maxLookupTime = 5 * time.Second
 )
 
-var errLookups = errors.New("the lookups of lines have used up their share of the evaluation")
+var errLookups = errors.New("this evaluation has reached its time or query limit for looking up lines")
 
 // LogsFunc runs a log query. Its result is valid if the error is nil.
 type LogsFunc func(ctx context.Context, p engine.LogRequest) (engine.Result, error)

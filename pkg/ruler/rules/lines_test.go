@@ -181,7 +181,7 @@ func TestAlertWithoutLinesSaysWhy(t *testing.T) {
 	for expr, why := range map[string]string{
 		`absent_over_time({app="z"}[1m])`:                  "has counted no lines",
 		`sum(count_over_time({app="z"}[1m])) or vector(0)`: "has counted no lines",
-		unwrap: "kinds of errors",
+		unwrap: "type of error",
 	} {
 		res, log := evalOver(t, teamLines(), expr, `[{{ range lines 3 }}{{ .Line }}{{ end }}]`)
 		require.Len(t, res.Alerts, 1, expr)

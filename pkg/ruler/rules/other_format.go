@@ -30,20 +30,20 @@ func otherFormat(doc *yaml.Node) string {
 	kind := valueOf(doc, "kind")
 	switch {
 	case kind != nil && kind.Value == "ConfigMap":
-		return "this is a ConfigMap of Kubernetes, and the rule files are the texts below its key data: " +
-			"apply it with kubectl and mount it as the directory of the tenant, or save each text as a file of its own"
+		return "this is a Kubernetes ConfigMap, whose data section contains the rule files: " +
+			"apply it with kubectl and mount it as the tenant's directory, or save each entry as a separate file"
 	case kind != nil && kind.Value == "PrometheusRule":
-		return "this is a PrometheusRule of Kubernetes, which the Prometheus operator reads and this store does not: " +
-			"save what is below its key spec as a file of its own (groups: ...), or have Grafana Alloy send it here (loki.rules.kubernetes)"
+		return "this is a Kubernetes PrometheusRule, which the Prometheus operator reads and this store does not: " +
+			"save its spec section as a separate file (groups: ...), or have Grafana Alloy send it here (loki.rules.kubernetes)"
 	case kind != nil && valueOf(doc, "spec", "groups") != nil:
-		return fmt.Sprintf("this is an object of Kubernetes (kind %s), not a rule file: save what is below its key spec as a file of its own (groups: ...)", truncate.Short(kind.Value))
+		return fmt.Sprintf("this is a Kubernetes object (kind %s), not a rule file: save its spec section as a separate file (groups: ...)", truncate.Short(kind.Value))
 	case kind != nil && valueOf(doc, "apiVersion") != nil:
-		return fmt.Sprintf("this is an object of Kubernetes (kind %s), not a rule file, which begins with groups:", truncate.Short(kind.Value))
+		return fmt.Sprintf("this is a Kubernetes object (kind %s), not a rule file, which begins with groups:", truncate.Short(kind.Value))
 	case ofGrafana(doc):
-		return "this is a file of Grafana's own alerting, whose rules Grafana evaluates: keep it in Grafana's directory provisioning/alerting; " +
+		return "this is a Grafana alerting file, whose rules Grafana evaluates: keep it in Grafana's directory provisioning/alerting; " +
 			"or write its rules for this store, each as {alert: NAME, expr: QUERY, for: 5m} below groups and rules"
 	case valueOf(doc, "rules") != nil && valueOf(doc, "groups") == nil:
-		return "this is a single group, as the API takes it: in a file it is an element of the list groups"
+		return "this is a single group, as the API takes it: in a file, list it under the key groups"
 	}
 	return ""
 }
@@ -94,7 +94,7 @@ func valueOf(n *yaml.Node, keys ...string) *yaml.Node {
 // checkDocument returns an error if the keys of a document are not those of a rule file.
 func checkDocument(doc *yaml.Node) *Error {
 	if doc.Kind != yaml.MappingNode {
-		return &Error{position: positionOf(doc), Message: "this is not a rule file, which has the key groups and a list of groups below it"}
+		return &Error{position: positionOf(doc), Message: "this is not a rule file, which must have a list under the key groups"}
 	}
 	if message := otherFormat(doc); message != "" {
 		return &Error{position: positionOf(doc), Message: message}
@@ -103,7 +103,7 @@ func checkDocument(doc *yaml.Node) *Error {
 		switch key := doc.Content[i]; {
 		case key.Value == "groups" || key.Value == "namespace" || key.Tag == "!!merge":
 		case valueOf(doc, "groups") == nil && hasGroups(doc.Content[i+1]):
-			return &Error{position: positionOf(key), Message: fmt.Sprintf("these are groups by namespace, as the API returns them: in a file they are below groups, and above it may be namespace: %s", truncate.Short(key.Value))}
+			return &Error{position: positionOf(key), Message: fmt.Sprintf("these are groups by namespace, as the API returns them: in a file, list them under the key groups, and optionally add namespace: %s", truncate.Short(key.Value))}
 		default:
 			return &Error{position: positionOf(key), Message: fmt.Sprintf("field %s not found in a rule file, which has groups and may have a namespace", truncate.Short(strings.ToValidUTF8(key.Value, "\ufffd")))}
 		}

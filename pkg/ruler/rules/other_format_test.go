@@ -10,16 +10,16 @@ import (
 func TestForeignFiles(t *testing.T) {
 	const group = "groups: [{name: g, rules: [{record: r, expr: 'vector(1)'}]}]"
 	for text, want := range map[string][]string{
-		"apiVersion: 1\ngroups:\n- orgId: 1\n  name: a\n  folder: Logs\n  rules:\n  - {uid: a, title: E, condition: A, data: []}\n": {"Grafana's own alerting", "provisioning/alerting", "alert: NAME"},
-		`{"apiVersion": 1, "groups": [{"orgId": 1, "name": "a", "rules": [{"uid": "a", "condition": "A", "data": []}]}]}`:           {"Grafana's own alerting"},
-		"apiVersion: 1\ncontactPoints: []\n":                                                           {"Grafana's own alerting"},
-		"name: a\ninterval: 1m\nrules:\n- grafana_alert: {title: E}\n":                                 {"Grafana's own alerting"},
-		"title: a\nrules:\n- {uid: a, title: E, condition: A, data: []}\n":                             {"Grafana's own alerting"},
-		"apiVersion: v1\nkind: ConfigMap\ndata:\n  a.yaml: |\n    " + group + "\n":                     {"a ConfigMap of Kubernetes", "below its key data", "mount it"},
-		"apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nspec:\n  " + group + "\n":         {"a PrometheusRule of Kubernetes", "below its key spec", "loki.rules.kubernetes"},
-		"apiVersion: loki.grafana.com/v1\nkind: AlertingRule\nspec:\n  tenantID: a\n  " + group + "\n": {"kind AlertingRule", "below its key spec"},
+		"apiVersion: 1\ngroups:\n- orgId: 1\n  name: a\n  folder: Logs\n  rules:\n  - {uid: a, title: E, condition: A, data: []}\n": {"a Grafana alerting file", "provisioning/alerting", "alert: NAME"},
+		`{"apiVersion": 1, "groups": [{"orgId": 1, "name": "a", "rules": [{"uid": "a", "condition": "A", "data": []}]}]}`:           {"a Grafana alerting file"},
+		"apiVersion: 1\ncontactPoints: []\n":                                                           {"a Grafana alerting file"},
+		"name: a\ninterval: 1m\nrules:\n- grafana_alert: {title: E}\n":                                 {"a Grafana alerting file"},
+		"title: a\nrules:\n- {uid: a, title: E, condition: A, data: []}\n":                             {"a Grafana alerting file"},
+		"apiVersion: v1\nkind: ConfigMap\ndata:\n  a.yaml: |\n    " + group + "\n":                     {"a Kubernetes ConfigMap", "data section", "mount it"},
+		"apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nspec:\n  " + group + "\n":         {"a Kubernetes PrometheusRule", "spec section", "loki.rules.kubernetes"},
+		"apiVersion: loki.grafana.com/v1\nkind: AlertingRule\nspec:\n  tenantID: a\n  " + group + "\n": {"kind AlertingRule", "spec section"},
 		"apiVersion: v1\nkind: Secret\ndata: {}\n":                                                     {"kind Secret"},
-		"name: g\nrules: [{record: r, expr: 'vector(1)'}]\n":                                           {"a single group", "list groups"},
+		"name: g\nrules: [{record: r, expr: 'vector(1)'}]\n":                                           {"a single group", "under the key groups"},
 		"ns:\n- name: g\n  rules: [{record: r, expr: 'vector(1)'}]\n":                                  {"groups by namespace", "namespace: ns"},
 		"- alert: a\n  expr: vector(1)\n":                                                              {"not a rule file", "groups"},
 		"just a text":                                                                                  {"not a rule file"},
@@ -41,5 +41,5 @@ func TestLogQueries(t *testing.T) {
 	require.Empty(t, g.Validate())
 	errs := g.LogQueries()
 	require.Len(t, errs, 1)
-	require.EqualError(t, errs[0], `expr is not a metric query: it finds lines, and a rule needs numbers. Count the lines: sum(count_over_time({a="b"} |= "x" [5m])) (group "g", rule 2 "b", line 5, column 9)`)
+	require.EqualError(t, errs[0], `expr is not a metric query: it returns log lines, but a rule needs numbers. Count the lines: sum(count_over_time({a="b"} |= "x" [5m])) (group "g", rule 2 "b", line 5, column 9)`)
 }

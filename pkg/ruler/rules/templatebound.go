@@ -32,7 +32,7 @@ const (
 	maxVerbs = 32
 )
 
-var errTemplateText = errors.New("the template makes too much text or takes too many steps")
+var errTemplateText = errors.New("the template produces too much text or takes too many steps")
 
 // Names of the functions that count.
 const (

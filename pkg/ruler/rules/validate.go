@@ -52,7 +52,7 @@ func (g *Group) LogQueries() []error {
 		if !ok {
 			at = r.position
 		}
-		errs = append(errs, &Error{position: at, Group: g.Name, Rule: i + 1, RuleName: r.Name(), Message: "expr is not a metric query: it finds lines, and a rule needs numbers. " +
+		errs = append(errs, &Error{position: at, Group: g.Name, Rule: i + 1, RuleName: r.Name(), Message: "expr is not a metric query: it returns log lines, but a rule needs numbers. " +
 			"Count the lines: sum(count_over_time(" + example + " [5m]))"})
 	}
 	return errs

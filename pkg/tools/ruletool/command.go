@@ -37,7 +37,7 @@ func checkCommand() *cli.Command {
 	var asJSON bool
 	return &cli.Command{
 		Name: "check", Args: "FILE...", Summary: "validate rule files",
-		Help: "Checks files, and in directories every file that the store would read. Every mistake is named with its group, rule, line and column. Of a file of Grafana's alerting, a ConfigMap or a PrometheusRule it says what to do with it. It warns of an alert with > 0 whose `for` is too long for a single line.\n\n" +
+		Help: "Checks the given files. In a directory, it checks every file that the store would read. Each error is reported with its group, rule, line and column. For a Grafana alerting file, a ConfigMap or a PrometheusRule, it explains how to use the rules. It warns about an alert with > 0 whose `for` is too long for a single line.\n\n" +
 			"Exit code 3 means that something is wrong.",
 		Flags: func(set *flag.FlagSet) { set.BoolVar(&asJSON, "json", false, "write JSON") },
 		Run: func(_ context.Context, io *cli.IO, args []string) error {
@@ -146,8 +146,8 @@ func testCommand() *cli.Command {
 	var asJSON bool
 	var only string
 	return &cli.Command{
-		Name: "test", Args: "FILE...", Summary: "test rules: lines in, alerts and samples out",
-		Help: "Each file names rule files, lines, and the alerts and samples that are expected at given times, much as promtool's:\n\n" +
+		Name: "test", Args: "FILE...", Summary: "test rules against sample log lines",
+		Help: "Each file names rule files, lines, and the alerts and samples that are expected at given times, similar to promtool's test files:\n\n" +
 			"    rule_files: [rules.yaml]\n    tests:\n    - input_lines:\n      - stream: '{app=\"web\"}'\n        lines: [{at: 10s, every: 1s, times: 60, line: \"level=error\"}]\n" +
 			"      alert_rule_test:\n      - {eval_time: 2m, alertname: ManyErrors, exp_alerts: [{exp_labels: {app: web}}]}\n" +
 			"      record_test:\n      - {eval_time: 2m, record: \"app:errors:count\", exp_samples: [{labels: '{app=\"web\"}', value: 60}]}\n" +
@@ -175,7 +175,7 @@ func testCommand() *cli.Command {
 				results = append(results, r)
 			}
 			err := io.Result(asJSON, results, func(io *cli.IO) error { return writeTestResults(io, results) })
-			return cli.Findings(err, failed, "%d expectations did not hold", failed)
+			return cli.Findings(err, failed, "failed expectations: %d", failed)
 		},
 	}
 }

@@ -26,8 +26,8 @@ type remoteFlags struct {
 // register adds the flags of every client, and the former names of -addr and -org-id.
 func (s *remoteFlags) register(set *flag.FlagSet) {
 	s.flags.Register(set)
-	set.Func("url", "another name of -addr: the `ADDRESS` of the store", func(text string) error { return set.Set("addr", text) })
-	set.Func("tenant", "another name of -org-id: the `TENANT` of the rules", func(text string) error { return set.Set("org-id", text) })
+	set.Func("url", "alias for -addr: the `ADDRESS` of the store", func(text string) error { return set.Set("addr", text) })
+	set.Func("tenant", "alias for -org-id: the `TENANT` of the rules", func(text string) error { return set.Set("org-id", text) })
 	set.BoolVar(&s.json, "json", false, "write JSON")
 }
 
@@ -106,7 +106,7 @@ func remoteCommands() []*cli.Command {
 		},
 		{
 			Name: "set", Args: "NAMESPACE FILE...", Summary: "store the rule groups of files in a running store",
-			Help:  "A file holds groups, or one group alone. Groups of the same name are replaced, others are unchanged. Nothing is stored if a file is invalid.\n\n" + remoteHelp,
+			Help:  "A file holds groups, or a single group. Groups of the same name are replaced, others are unchanged. Nothing is stored if a file is invalid.\n\n" + remoteHelp,
 			Flags: s.register,
 			Run: func(ctx context.Context, io *cli.IO, args []string) error {
 				var groups []rules.Group
@@ -134,7 +134,7 @@ func remoteCommands() []*cli.Command {
 			},
 		},
 		{
-			Name: "delete", Args: "NAMESPACE [GROUP]", Summary: "remove a rule group, or all of a namespace, from a running store", Help: remoteHelp, Flags: s.register,
+			Name: "delete", Args: "NAMESPACE [GROUP]", Summary: "remove a rule group, or a whole namespace, from a running store", Help: remoteHelp, Flags: s.register,
 			Run: func(ctx context.Context, io *cli.IO, args []string) error {
 				if _, err := s.request(ctx, io, http.MethodDelete, nil, args...); err != nil {
 					return err

@@ -49,7 +49,7 @@ func TestBadTestFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"tests: [{nme: x}]":          "field nme not found",
 		"rule_files: [missing.yaml]": "missing.yaml",
-		"tests: [{alert_rule_test: [{alertname: x, eval_time: 1m}]}]":          `no rule of the files alerts as "x"`,
+		"tests: [{alert_rule_test: [{alertname: x, eval_time: 1m}]}]":          `the rule files contain no alert named "x"`,
 		"tests: [{logql_expr_test: [{expr: 'sum(', eval_time: 1m}]}]":          "parse error",
 		"tests: [{input_lines: [{stream: '{a=~\"b\"}', lines: [{line: x}]}]}]": `expected "="`,
 		"tests: [{record_test: [{record: r, eval_time: soon}]}]":               "soon",

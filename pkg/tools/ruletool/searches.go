@@ -24,8 +24,8 @@ func searchesCommand() *cli.Command {
 	s := &remoteFlags{}
 	return &cli.Command{
 		Name:    "searches",
-		Summary: "list the rules and saved queries that have the LogQL of a search",
-		Help: "Loki cannot run that LogQL. Rewrite or remove these rules and queries before " +
+		Summary: "list the rules and saved queries that use logstore's search extensions to LogQL",
+		Help: "Loki cannot run these queries. Rewrite or remove these rules and queries before " +
 			"you go back to Loki. Exit code 3 means that the tenant has some.\n\n" + remoteHelp,
 		Flags: s.register,
 		Run:   s.listSearches,
@@ -87,7 +87,7 @@ func storedQueries(ctx context.Context, io *cli.IO, c *client.Client) (all []sto
 			return nil, err
 		}
 		if len(answers.Warnings) > 0 {
-			return nil, fmt.Errorf("incomplete answer of %s: %s", path, answers.Warnings[0])
+			return nil, fmt.Errorf("incomplete response from %s: %s", path, answers.Warnings[0])
 		}
 	}
 

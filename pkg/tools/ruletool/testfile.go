@@ -348,7 +348,7 @@ func (b *testbench) alerts(want *AlertTest) (Failure, bool, error) {
 		}
 	}
 	if !known {
-		return f, false, fmt.Errorf("no rule of the files alerts as %q", want.AlertName)
+		return f, false, fmt.Errorf("the rule files contain no alert named %q", want.AlertName)
 	}
 	for _, w := range want.Want {
 		set := maps.Clone(w.Labels)
