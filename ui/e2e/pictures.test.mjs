@@ -84,7 +84,7 @@ test('alerts', async () => {
   assert.ok((await fetch(`${store}/loki/api/v1/rules/alerts`, { method: 'POST', body })).ok);
   // The rules are evaluated in their order, so this alert comes after those of the errors.
   while (!(await (await fetch(`${store}/prometheus/api/v1/alerts`)).text()).includes('MailerSilent')) await sleep(100);
-  await page.route('**/prometheus/api/v1/rules', async (route) => {
+  await page.route('**/prometheus/api/v1/rules?*', async (route) => {
     const text = await (await route.fetch()).text();
     const then = (_, name, at) => `"${name}":"${new Date(Date.parse(at) - offset * 1e3).toISOString()}"`;
     await route.fulfill({ body: text.replace(/"(activeAt|firedAt|lastEvaluation)":"([^"]+)"/g, then) });

@@ -5,12 +5,10 @@ import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { look } from './axe.mjs';
-import { find, nano, newPage, open, push, store } from './browser.mjs';
+import { find, nano, newPage, open, push } from './browser.mjs';
 import { source } from './source.mjs';
 
 const { count, seconds } = await source('units.ts');
-const { unitOf } = await source('explore/charts/measure.ts');
-const { queryOf, searchOfRule } = await source('saved/figure.ts');
 const page = await newPage({ permissions: ['clipboard-read', 'clipboard-write'] });
 const to = Math.floor(Date.now() / 60e3) * 60e3;
 const from = to - 3600e3;
@@ -293,9 +291,9 @@ test('the keyboard alone completes pipes, functions, fields and columns', async 
 test('a ratio becomes an alert for each service with enough lines, and opens again', async () => {
   await begin('* | stats count(), share(level>=error) by service');
   await click(button('Alert'));
-  await fill('Threshold (% over 5m)', '5');
+  await fill('Threshold (% over 5m)', '5%');
   await fill('Window', '150m');
-  await fill('Least number of lines in the window', '20');
+  await fill('Minimum number of lines in the window', '20');
   await fill('Labels', 'team=shop');
   await form.getByText(/^It would have fired once above 5 % for api,/).waitFor();
   assert.deepEqual(await look(page, 'pipes-ratio'), []);
@@ -312,6 +310,8 @@ test('a ratio becomes an alert for each service with enough lines, and opens aga
   const search = '* | stats share(level>=error) by service';
   await page.goto((await delivered('ErrorShareHigh'))[0].generatorURL);
   await page.getByRole('heading', { name: 'share(level>=error) by service' }).waitFor();
+  await page.getByText('Alert condition: above 5 % over 150m').waitFor();
+  await becomes(() => page.locator('.values .series').allTextContents(), ['api']);
   await open(page, 'alerts');
   await becomes(() => page.locator('.watched code').textContent(), search);
   await button('Edit ErrorShareHigh').click();
@@ -319,24 +319,28 @@ test('a ratio becomes an alert for each service with enough lines, and opens aga
   const values = await form
     .locator('textarea, input:not([type=checkbox])')
     .evaluateAll((all) => all.map((el) => el.value));
-  assert.deepEqual(values.slice(0, -1), ['ErrorShareHigh', search, '5', '150m', '20', 'team=shop']);
+  assert.deepEqual(values.slice(0, -1), ['ErrorShareHigh', search, '5%', '150m', '20', 'team=shop']);
 });
 
 test('a daily job that is silent', async () => {
   await begin('finished');
   await click(button('Alert'));
   await choose('Condition', 'Has not logged for');
-  await button('Do not group by job').waitFor();
+  await button('Do not group by service_name').waitFor();
+  await form.getByLabel('Watched groups').getByText('backup last logged 30 h ago').waitFor();
   await form.getByText(/^It would have fired once above 25 h for backup,/).waitFor();
   assert.deepEqual(await look(page, 'pipes-silent'), []);
   await click(button('Save rule'));
   assert.equal(clicks, 4);
   const alerts = async () =>
-    (await delivered('FinishedSilent')).map((a) => [a.labels.job, a.annotations.summary.replace(/ \d+m \d+s/, '')]);
+    (await delivered('FinishedSilent')).map((a) => [
+      a.labels.service_name,
+      a.annotations.summary.replace(/ \d+m \d+s/, ''),
+    ]);
   await becomes(alerts, [['backup', 'FinishedSilent in backup: last logged 1d 6h ago']]);
 
   await open(page, 'alerts');
-  await page.locator('.watched', { hasText: 'finishedsilent for over 25h, by job' }).waitFor();
+  await page.locator('.watched', { hasText: 'finishedsilent for over 25h, by service_name' }).waitFor();
   await button('Edit FinishedSilent').click();
   await becomes(() => Promise.all(['Silence', 'Window'].map((label) => input(label).inputValue())), ['25h', '7d']);
   await fill('Window', '8d');
@@ -348,24 +352,39 @@ test('an alert groups by a field, and a duration has its unit', async () => {
   await button('Alert').click();
   await form.getByLabel('Group by', { exact: true }).selectOption('method');
   await fill('Window', '3h');
-  await fill('Threshold (seconds over 3h)', '2');
+  await fill('Threshold (seconds over 3h)', '2000ms');
   await fill('Name', 'Slow');
   await button('Save rule').click();
   const alerts = async () => (await delivered('Slow')).map((a) => a.annotations.summary);
-  await becomes(alerts, ['Slow in GET: expected at most 2 seconds over 3h, found 2.37s']);
+  await becomes(alerts, ['Slow in GET: expected at most 2s over 3h, found 2.37s']);
 });
 
-test('the rule of each column is read back as its search, and no other rule is', async () => {
-  const columns = ['count()', 'share("a b" -c)', 'count_uniq(a.b)', 'sum(n)', 'min(n)', 'avg(rt)', 'p99.9(took_ms)'];
-  for (const q of columns.flatMap((c) => [`* | stats ${c} by level`, `{a="b"} x:"[1m]" | stats ${c} by req.id, b`])) {
-    const params = new URLSearchParams({ q, pipes: true, lookups: false });
-    const { pipes } = await (await fetch(`${store}/logstore/api/v1/search?${params}`)).json();
-    const query = queryOf(pipes.figures[0], pipes.count, 7);
-    assert.equal(searchOfRule(query)?.query, q);
-    assert.equal(unitOf(query) === '%', q.includes('share'), query);
-    assert.notEqual(unitOf(pipes.figures[0].logql.replace(') / ', ') * 100 / ')), 'ratio');
-    for (const other of [`2 * ${query}`, query.replace('[5m]', '[5m] offset 1h'), query.replace(' by (', ' by (z,')]) {
-      assert.equal(searchOfRule(other), undefined, other);
-    }
-  }
+test('where is the condition of an alert, and a limit is refused', async () => {
+  const table = '* | stats count() as n, share(level>=error) as failed by service | where n>=20 failed>5%';
+  await begin(`${table} | limit 1`);
+  await button('Alert').click();
+  await form.getByText('cannot use "top" or "limit"').waitFor();
+  assert.ok(await button('Save rule').isDisabled());
+  await form.locator('textarea').fill(table);
+  await fill('Window', '150m');
+  await fill('Name', 'Rows');
+  await form.getByText(/^It would have fired once above 5 % for api,/).waitFor();
+  await button('Save rule').click();
+  await becomes(async () => (await delivered('Rows')).map((a) => a.labels.service_name), ['api']);
+});
+
+test('the panel of a ranking is its table', async () => {
+  await begin('service:api | top 10 user');
+  await page.evaluate(() => {
+    navigator.clipboard.writeText = async (text) => {
+      window.copied = JSON.parse(text);
+    };
+  });
+  await button('Save or share').click();
+  await button('Copy as Grafana panel').click();
+  await page.getByText('Panel copied.').waitFor();
+  const { type, targets } = await page.evaluate(() => window.copied);
+  assert.deepEqual([type, targets[0].queryType], ['table', 'instant']);
+  assert.match(targets[0].expr, /^topk\(10,.*\[\$__range\]/);
+  await page.keyboard.press('Escape');
 });

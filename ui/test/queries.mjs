@@ -6,7 +6,7 @@ const { canSplit, splitBy, withFigure } = await source('explore/charts/split.ts'
 const { titleOf } = await source('explore/charts/title.ts');
 const { allLevels, levelsIn, onlyLevels } = await source('explore/fields/levels.ts');
 const { isMetric, logPart } = await source('logql.ts');
-const { firings, ruleExpr, ruleYAML, toStored } = await source('saved/rule.ts');
+const { firings, ruleYAML, toStored } = await source('saved/rule.ts');
 
 test('a chart is split by a label or a field', () => {
   const pod = { name: 'pod', sources: ['label'] };
@@ -54,16 +54,9 @@ test('a filter of levels with the errors of access logs is read back', () => {
   }
 });
 
-test('alerts above, below and without lines', () => {
-  const count = 'sum(count_over_time({a="b"} |= "x" [10m]))';
-  const grouped = 'sum by (pod) (rate({a="b"} [1m]))';
-  assert.equal(ruleExpr({ query: count, when: 'above', threshold: 2 }), `${count} > 2`);
-  assert.equal(ruleExpr({ query: `${count} / 2`, when: 'above', threshold: 2 }), `(${count} / 2) > 2`);
-  assert.equal(ruleExpr({ query: count, when: 'below', threshold: 2 }), `(${count} or vector(0)) < 2`);
-  assert.equal(ruleExpr({ query: grouped, when: 'below', threshold: 2 }), `${grouped} < 2`);
-  assert.equal(ruleExpr({ query: count, when: 'none' }), 'absent_over_time({a="b"} |= "x" [10m])');
-  const rule = { name: 'A', query: count, when: 'above', threshold: 1, wait: '1m', severity: 'info' };
-  const yaml = (of) => ruleYAML('A', toStored(of));
+test('a rule includes the newest lines on request', () => {
+  const rule = { name: 'A', wait: '1m', severity: 'info' };
+  const yaml = (of) => ruleYAML('A', toStored(of, { expr: 'vector(1)', form: { when: 'any' } }));
   assert.match(yaml({ ...rule, lines: true }), /lines: "\{\{ range lines 3 \}\}\{\{ \. \}\}\\n\{\{ end \}\}"/);
   assert.doesNotMatch(yaml(rule), /lines/);
 });
@@ -72,9 +65,10 @@ test('when an alert would have fired', () => {
   const minutes = (values, rule, wait) =>
     firings(values, rule, wait * 60e3, 60e3).map((times) => times.map((ms) => ms / 60e3).join('-'));
   const values = [1, 9, 9, 9, 1, 9, 1, 9, 9].map((value, i) => [i * 60, String(value)]);
-  assert.deepEqual(minutes(values, { when: 'above', threshold: 5 }, 1), ['2-3', '8-8']);
-  assert.deepEqual(minutes(values, { when: 'above', threshold: 9 }, 0), []);
-  assert.deepEqual(minutes(values, { when: 'below', threshold: 5 }, 0), ['0-0', '4-4', '6-6']);
+  assert.deepEqual(minutes(values, { op: '>', limit: 5 }, 1), ['2-3', '8-8']);
+  assert.deepEqual(minutes(values, { op: '>', limit: 9 }, 0), []);
+  assert.deepEqual(minutes(values, { op: '<', limit: 5 }, 0), ['0-0', '4-4', '6-6']);
+  assert.deepEqual(minutes(values, { op: '>=', limit: 9 }, 1), ['2-3', '8-8']);
   const absent = [1, 2, 3, 10, 20, 21].map((minute) => [minute * 60, '1']);
-  assert.deepEqual(minutes(absent, { when: 'any' }, 1), ['2-3', '21-21']);
+  assert.deepEqual(minutes(absent, {}, 1), ['2-3', '21-21']);
 });

@@ -20,6 +20,8 @@ type Meaning struct {
 	Watched string  `json:"watched"`
 	Op      string  `json:"op"`
 	Limit   float64 `json:"limit"`
+	// ComparesCount is set if the values of Watched add up lines or their bytes.
+	ComparesCount bool `json:"compares_count"`
 	// Quantity says what the values are, as in "lines in 5m". Condition reads like "above 3 lines in 5m".
 	Quantity  string `json:"quantity"`
 	Condition string `json:"condition"`
@@ -48,7 +50,8 @@ func MeaningOf(text, group string) (*Meaning, error) {
 		// The rule's value is 1 where there are no lines, which a chart would show as their number.
 		watched, m.Op, m.Limit, group = binary(engine.CountLines(r.Query, r.Range), "or", vectorOf(0)), "<", 1, ""
 	}
-	m.putInWords(MeasureOf(withoutZeros(chain(watched, "and")[0])).Counts)
+	m.ComparesCount = MeasureOf(withoutZeros(chain(watched, "and")[0])).Counts
+	m.putInWords()
 
 	if group != "" && !syntax.IsScalar(watched) {
 		matchers, err := syntax.ParseMatchers(group)
@@ -84,11 +87,11 @@ var unitTexts = map[string][2]string{
 	unitRate:       {"per second"},
 }
 
-// putInWords sets the texts. counts says whether the compared value adds up lines.
-func (m *Meaning) putInWords(counts bool) {
+// putInWords sets the texts.
+func (m *Meaning) putInWords() {
 	unit, value := unitTexts[m.Unit][0], cmp.Or(unitTexts[m.Unit][1], `{{ printf "%.7g" $value }}`)
 	window := " over " + m.Form.Window
-	switch {
+	switch counts := m.ComparesCount; {
 	case counts && m.Unit == "":
 		unit, value, window = "lines", "{{ $value }}", " in "+m.Form.Window
 	case counts && m.Unit == UnitBytes:

@@ -7,7 +7,6 @@ import { end, fault, look, minute, page, params, row, shop, summary, written } f
 
 const { allLevels, levelsIn, onlyLevels, turned } = await source('explore/fields/levels.ts');
 const { titleOf } = await source('explore/charts/title.ts');
-const { unitOf } = await source('explore/charts/measure.ts');
 const { rise } = await source('explore/charts/rise.ts');
 const { change } = await source('explore/charts/compare.ts');
 
@@ -20,12 +19,12 @@ test('levels are written into the query and taken out', () => {
   assert.deepEqual([turned(null, all, 'warn', false), turned(['warn'], all, 'warn', false), turned(['warn'], all, 'info', true), turned(null, all, 'info', true)], [['warn'], [], ['warn', 'info'], ['error', 'warn']]);
 });
 
-test('a chart says what it shows, and in which unit', () => {
-  for (const [query, title, unit] of [
-    ['quantile_over_time(0.95, {a="b"} | json | unwrap duration_ms | __error__="" [5m]) by (service_name)', '95th percentile of duration_ms by service_name', 'ms'],
-    ['sum by (status, app) (count_over_time({a="b"} | json [5m]))', 'Lines by status and app', ''], ['sum(rate({a="b"} | detected_level="error" [5m]))', 'Errors per second', '/s'],
-    ['topk(10, sum by (a) (count_over_time({a="b"} [$__step])))', 'Lines by a (top 10)', ''], ['avg_over_time({a="b"} | logfmt | unwrap bytes(size) [5m])', 'Average of size', 'B'], ['rate({a="b"}[1m]) / rate({a="c"}[1m])', '', ''],
-  ]) assert.deepEqual([titleOf(query), unitOf(query.replace('$__step', '1m'))], [title, unit], query);
+test('a chart says what it shows', () => {
+  for (const [query, title] of [
+    ['quantile_over_time(0.95, {a="b"} | json | unwrap duration_ms | __error__="" [5m]) by (service_name)', '95th percentile of duration_ms by service_name'],
+    ['sum by (status, app) (count_over_time({a="b"} | json [5m]))', 'Lines by status and app'], ['sum(rate({a="b"} | detected_level="error" [5m]))', 'Errors per second'],
+    ['topk(10, sum by (a) (count_over_time({a="b"} [$__step])))', 'Lines by a (top 10)'], ['avg_over_time({a="b"} | logfmt | unwrap bytes(size) [5m])', 'Average of size'], ['rate({a="b"}[1m]) / rate({a="c"}[1m])', ''],
+  ]) assert.equal(titleOf(query), title, query);
 });
 
 test('a rise of errors is found, and noise is none', () => {

@@ -78,7 +78,7 @@ test('marks that turn text do not reach the page or a file', async () => {
 
   const alert = { labels: { app: 'shop\u202egpj' }, annotations: { summary: 'paid\u2066\u0090' }, state: 'firing', activeAt: '2026-01-01T00:00:00Z', value: '1' };
   const rule = { name: 'late\u202e', query: 'vector(1)', state: 'firing', health: 'err', lastError: 'no\u202e', type: 'alerting', alerts: [alert] };
-  await page.route('**/prometheus/api/v1/rules', (r) => r.fulfill({ json: { data: { groups: [{ name: 'g\u202e', file: 'f', interval: 60, rules: [rule] }] } } }));
+  await page.route('**/prometheus/api/v1/rules?*', (r) => r.fulfill({ json: { data: { groups: [{ name: 'g\u202e', file: 'f', interval: 60, rules: [rule] }] } } }));
   await page.goto(`${store}/ui/#/rules`);
   await page.getByText('app=shopgpj').click();
   await page.locator('.details').getByText('paid').waitFor();

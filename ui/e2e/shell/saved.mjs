@@ -6,7 +6,7 @@ import { look } from '../axe.mjs';
 import { find, nano, newPage, open, push, store } from '../browser.mjs';
 import { source } from '../source.mjs';
 
-const { command, grafanaPanel, numberOf, threshold, union } = await source('saved/export.ts');
+const { command, grafanaPanel, threshold, union } = await source('saved/export.ts');
 const page = await newPage();
 const query = '{app="saved"} |= "it\'s late"';
 
@@ -15,16 +15,14 @@ before(async () => {
   await push({ app: 'saved' }, Array.from({ length: 60 }, (_, i) => [nano(now - i * 60e3), i < 30 ? "level=error msg=\"it's late\"" : 'level=info msg=fine']));
 });
 
-test('a query becomes a number, a command and a panel', () => {
-  assert.equal(numberOf('{a="b"} |= "x"'), 'sum(count_over_time({a="b"} |= "x" [5m]))');
-  assert.equal(numberOf('sum(rate({a="b"}[$__auto]))'), 'sum(rate({a="b"}[5m]))');
+test('a query becomes a command and a panel', () => {
   const shell = command(query, { from: 'now-6h', to: 'now' }).replace('logstore query', 'printf "%s\\n"');
   assert.deepEqual(execFileSync('sh', ['-c', shell], { encoding: 'utf8' }).trimEnd().split('\n'), ['-addr=http://logs', '-since=6h', query]);
   const panel = JSON.parse(grafanaPanel(query, 'Late'));
   assert.deepEqual([panel.type, panel.title, panel.targets[0].expr], ['logs', 'Late', query]);
   // What the schema of Grafana's panels demands, and may not be left out.
   for (const name of ['dedupStrategy', 'enableLogDetails', 'prettifyLogMessage', 'showCommonLabels', 'showLabels', 'showLogContextToggle', 'showTime', 'sortOrder', 'wrapLogMessage']) assert.ok(name in panel.options, name);
-  const chart = JSON.parse(grafanaPanel('quantile_over_time(0.5, {a="b"} | json | unwrap took_ms [$__step]) by ()', ''));
+  const chart = JSON.parse(grafanaPanel('quantile_over_time(0.5, {a="b"} | json | unwrap took_ms [$__step]) by ()', '', [], 'milliseconds'));
   assert.deepEqual([chart.type, chart.title, chart.fieldConfig.defaults.unit], ['timeseries', 'Median of took_ms', 'ms']);
   assert.match(chart.targets[0].expr, /\[\$__auto\]/, 'Grafana does not know $__step');
   for (const name of ['showLegend', 'placement', 'calcs']) assert.ok(name in chart.options.legend, name);

@@ -1,15 +1,16 @@
 // The row of one alert. It says what fires and where, and opens to the lines that the alert has counted.
 import { useState } from 'preact/hooks';
 import { queryRange } from '../api';
+import { unitNamed, written } from '../explore/charts/measure';
 import { headline } from '../explore/lines/message';
 import { Note, useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
 import { levelOf } from '../level';
 import { lineParams } from '../links';
-import { describe } from '../saved/rule';
+import type { Meaning } from '../saved/meaning';
 import { clockText } from '../span';
+import { emptyGroup } from '../text';
 import { nsToMs } from '../time';
-import { number } from '../units';
 import { address } from '../url';
 import type { Alert } from './firing';
 import { Silence, State, timeText } from './parts';
@@ -17,7 +18,7 @@ import type { RuleStatus } from './status';
 
 const shownLines = 5;
 
-const pairsText = (pairs: string[][]) => pairs.map((pair) => pair.join('=')).join(' ');
+const pairsText = (pairs: string[][]) => pairs.map(([name, value]) => `${name}=${value || emptyGroup}`).join(' ');
 
 // Lines shows the newest lines of a query, and loads them again when the alert's value changes.
 function Lines({ query, start, end, value }: { query: string; start: number; end: number; value: string }) {
@@ -45,7 +46,13 @@ function Details({ alert: { link, labels, annotations, value } }: { alert: Alert
   const [start, end] = [Date.parse(link?.from ?? ''), Date.parse(link?.to ?? '')];
   // The annotation has the same lines, as raw text.
   const notes = Object.entries(annotations).filter(([name]) => name !== 'lines' || !link?.lines);
-  const place = link && { q: link.lines ?? link.expr, from: String(start), to: String(end), as: 'search' };
+  const place = link && {
+    q: link.lines ?? link.expr,
+    group: link.group ?? '',
+    from: String(start),
+    to: String(end),
+    as: 'search',
+  };
   return (
     <div class="details">
       {link?.lines && <Lines query={link.lines} start={start} end={end} value={value} />}
@@ -68,14 +75,14 @@ function Details({ alert: { link, labels, annotations, value } }: { alert: Alert
 }
 
 // Value reads like "20 lines in 5m, above 3".
-function Value({ value, condition }: { value: number; condition: string }) {
-  const [, limit, unit] = /^((?:above|below) \S+)(.*)/.exec(condition) ?? [];
-  if (!limit) return <>{condition || number(value)}</>;
+function Value({ value, rule: { unit, condition = '', form } }: { value: number; rule: Meaning }) {
+  if (form.when === 'none') return <>{condition}</>;
+  const [lines = ''] = / lines? in \w+/.exec(condition) ?? [];
   return (
     <>
-      {number(value)}
+      {written(value, unitNamed(unit))}
       <span class="quiet">
-        {value === 1 ? unit.replace(' lines ', ' line ') : unit}, {limit}
+        {condition && `${lines.replace(/lines?/, value === 1 ? 'line' : 'lines')}, ${condition.replace(lines, '')}`}
       </span>
     </>
   );
@@ -83,7 +90,11 @@ function Value({ value, condition }: { value: number; condition: string }) {
 
 export function AlertRow({ rule, alert }: { rule: RuleStatus; alert: Alert }) {
   const [open, setOpen] = useState(false);
-  const { alertname, service_name: service, ...others } = alert.labels;
+  // Without a matcher for each label that this alert lacks, its silence would mute the other groups, too.
+  const labels = { ...alert.labels };
+  for (const name of rule.labelNames) labels[name] ??= '';
+  const { alertname, service_name, ...others } = labels;
+  const service = service_name === '' ? emptyGroup : service_name;
   // A label that the rule gives to all its alerts does not say where.
   const own = Object.entries(others).filter(([name, value]) => rule.labels?.[name] !== value);
   const where = [service, pairsText(own)].filter(Boolean).join(' ');
@@ -99,11 +110,11 @@ export function AlertRow({ rule, alert }: { rule: RuleStatus; alert: Alert }) {
           {service} <span class="quiet">{pairsText(own)}</span>
         </span>
         <span class="cut value">
-          <Value value={Number(alert.value)} condition={describe(rule.query).condition} />
+          <Value value={Number(alert.value)} rule={rule.meaning} />
         </span>
         <span class="num quiet">since {timeText(alert.activeAt)}</span>
       </button>
-      <Silence labels={alert.labels} what={`the alert ${rule.name} ${where}`.trim()} />
+      <Silence labels={labels} what={`the alert ${rule.name} ${where}`.trim()} />
       {open && <Details alert={alert} />}
     </li>
   );

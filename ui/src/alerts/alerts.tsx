@@ -81,7 +81,7 @@ export function AlertsPage() {
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls the region. */}
       <section class="scroll inside" tabIndex={0} aria-label="Alerts and rules">
         <Section id="alerts" title="Alerts" about={counts.join(', ')} scope="read" poll={poll}>
-          {rows.length === 0 && <p class="none">No alert is firing.</p>}
+          {rows.length === 0 && <p class="none">No alerts are firing.</p>}
           <ul class="active">
             {rows.slice(0, unfolded ? undefined : mostFolded).map((row) => (
               <AlertRow {...row} key={row.key} />

@@ -12,7 +12,7 @@ export interface Alert {
   activeAt: string;
   value: string;
   // link shows the incident. lines is the query for the lines that the alert has counted, if there is one.
-  link?: { expr: string; lines?: string; from: string; to: string };
+  link?: { expr: string; lines?: string; group?: string; from: string; to: string };
 }
 
 // isUndelivered tells the store's warning about notifications from its other warnings.

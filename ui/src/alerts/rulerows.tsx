@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Name } from '../parts';
-import { describe } from '../saved/rule';
+import { durationMs } from '../saved/rule';
 import { useTestAlert } from '../saved/testalert';
 import { withTypedSearches } from '../search/refine';
 import { address } from '../url';
@@ -30,8 +30,12 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
   const [wholeHistory, setWholeHistory] = useState(false);
   const { name } = rule;
   const [last, ...earlier] = rule.history ?? [];
-  const missed = (rule.history ?? []).filter((incident) => incident.undelivered);
-  const { query, condition, by, windowMs } = describe(rule.query);
+  const missed = (rule.history ?? []).filter(({ undelivered }) => undelivered);
+  const { form, condition, groups: by = [], compares_count } = rule.meaning;
+  const query = form.q;
+  const windowMs = durationMs(form.when === 'silent' ? form.threshold : form.window);
+  // The lines explain a count. Any other value is drawn with the window and the threshold of the rule.
+  const incident = compares_count && form.when !== 'where' ? { q: query, as: '' } : { q: rule.query, as: 'search' };
 
   const under = (content: ComponentChildren, look = '') => (
     <tr class="under">
@@ -45,7 +49,7 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
     const from = Date.parse(firedAt) - (rule.duration ?? 0) * 1e3 - windowMs - marginMs;
     const to = resolvedAt ? String(Date.parse(resolvedAt) + marginMs) : 'now';
     return (
-      <a key={firedAt} class="link" href={address('explore', { q: query, from: String(from), to })}>
+      <a key={firedAt} class="link" href={address('explore', { ...incident, from: String(from), to })}>
         {timeText(firedAt)} to {resolvedAt ? timeText(resolvedAt) : 'now'}
       </a>
     );

@@ -3,6 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { json, type Labels } from '../api';
 import { loadFeatures } from '../features';
 import { orNone, usePoll } from '../operate/poll';
+import { type Meaning, unexplained } from '../saved/meaning';
 import { type ListedRule, listRules, rulesChanged, whyReadOnly } from '../saved/rulestore';
 import { type Alert, wasUndelivered } from './firing';
 
@@ -17,6 +18,9 @@ export interface Incident {
 export interface RuleStatus {
   name: string;
   query: string;
+  meaning: Meaning;
+  // labelNames are those that any alert of the rule may have.
+  labelNames: Set<string>;
   type: string;
   health: string;
   state?: string;
@@ -49,12 +53,22 @@ export interface Rules {
 // loadRules gets the state of the rules and, for a user who may change them, the rules as they are written.
 async function loadRules(signal: AbortSignal): Promise<Rules> {
   const [status, stored] = await Promise.all([
-    json<{ data: { groups: Group[] }; warnings?: string[] }>('/prometheus/api/v1/rules', {}, signal),
+    json<{ data: { groups: Group[]; meanings?: Record<string, Meaning> }; warnings?: string[] }>(
+      '/prometheus/api/v1/rules',
+      { meanings: 'true' },
+      signal,
+    ),
     loadFeatures()
       .then((features) => (whyReadOnly(features) ? undefined : listRules(signal)))
       .catch(() => undefined),
   ]);
-  return { groups: status.data.groups ?? [], warnings: status.warnings ?? [], stored };
+  const groups = status.data.groups ?? [];
+  for (const rule of groups.flatMap((group) => group.rules)) {
+    rule.meaning = status.data.meanings?.[rule.query] ?? unexplained(rule.query);
+    const present = (rule.alerts ?? []).flatMap((alert) => Object.keys(alert.labels));
+    rule.labelNames = new Set(present.concat(rule.meaning.groups ?? []));
+  }
+  return { groups, warnings: status.warnings ?? [], stored };
 }
 
 export function useRules() {

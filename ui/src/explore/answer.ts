@@ -1,6 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { loadRule } from '../alerts/link';
 import { translate, LokiError, queryRange, searchTable, type Figure, type QueryParams, type Times } from '../api';
 import { isMetric, logPart, withWindow } from '../logql';
+import { meaningOf } from '../saved/meaning';
 import { chartable, fieldsOf, chosen, isTable, loadChart } from '../search/pipes';
 import { isPipe, levelsOf, logqlOf, searchOf, withLevels, withPipes, type Search } from '../search/refine';
 import { firstPipe, isSearch } from '../search/terms';
@@ -24,12 +26,12 @@ export interface Fault { message: string; query: string }
 // useAnswer runs what the address asks for, and for lines also the counts of the histogram. beat changes when the same is to be asked
 // once more. A search is translated anew each time, since its fields depend on the time range. A place that the user returns to shows
 // what it showed before. clicked is set by a click: if that has only changed the pipes, all that describes the lines stays.
-export function useAnswer({ query, range, limit, direction, turn, trace, marked, tab, column }: Asked, beat: number, here: Visit, clicked: { current: boolean }) {
+export function useAnswer({ query, range, limit, direction, turn, trace, marked, tab, column, rule, group }: Asked, beat: number, here: Visit, clicked: { current: boolean }) {
   const [shown, setShown] = useState<Shown | null>(null);
   // The translation comes before the lines.
   const [search, setSearch] = useState<Search | null>(null);
   const [, setCounted] = useState(0);
-  const request = JSON.stringify([query, range.from, range.to, limit, direction, turn, trace, marked, tab === 'chart' && column]), lastBeat = useRef(beat);
+  const request = JSON.stringify([query, range.from, range.to, limit, direction, turn, trace, marked, tab === 'chart' && column, rule, group]), lastBeat = useRef(beat);
   const [fault, setFault] = useState<Fault | null>(null);
   const setError = (message: string) => setFault(message ? { message, query } : null);
   const [run, setRun] = useState<Run | null>(null);
@@ -70,10 +72,13 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
       const base = { tag, request, typed: query, search, asked, query: q, start, end, step, limit, direction, trace: metric ? '' : trace, counts: before?.counts ?? { running: false }, range: `${range.from} ${range.to}` };
       const params = { query: q, start, end, limit: metric ? undefined : limit, direction, step: metric ? `${step / 1e3}` : undefined };
       const drawn = tab === 'chart' && chosen(chartable(search?.pipes), column);
-      const answer = drawn ? loadColumn(search!, drawn, base, tags, signal) : search?.pipes ? loadPiped(search, base, tags, signal)
+      const answer = rule ? loadRule(rule, group, base, tags, signal) : drawn ? loadColumn(search!, drawn, base, tags, signal) : search?.pipes ? loadPiped(search, base, tags, signal)
         : base.trace ? loadTrace(params, trace, marked, tags, signal) : loadAnswer(params, marked, tags, signal);
       if (!metric && !trace && !drawn && (!base.counts.bars || base.counts.running)) count(base, signal);
-      setShown({ ...base, skipped: false, ...await answer, took: Date.now() - since });
+      const found = { ...base, column: drawn || undefined, skipped: false, ...await answer };
+      const meaning = found.answer.series.length ? await meaningOf(found.query, signal) : undefined;
+      signal.throwIfAborted();
+      setShown({ ...found, meaning, took: Date.now() - since });
       remember(query);
       setRun(null);
       if (!search?.terms.length || (await answer).answer.series.length) return;

@@ -1,9 +1,9 @@
 // What the address asks the page for queries to show.
 import type { Direction } from '../api';
-import { searchOfRule } from '../saved/figure';
+import { isMetric } from '../logql';
 import { asSearch } from '../search/refine';
 import type { Range } from '../time';
-import { go, type Place } from '../url';
+import { go, param, type Place } from '../url';
 import { view } from './table/address';
 
 export interface Asked {
@@ -14,6 +14,9 @@ export interface Asked {
   tab: string;
   // column is the one that the chart of a search draws.
   column: string;
+  // rule is the expression of an alert whose chart is shown, and group has the labels of that alert.
+  rule: string;
+  group: string;
   // versus is the time that is drawn over this one; trace is an identifier whose lines stand on one time axis.
   versus: '' | 'before' | 'yesterday';
   trace: string;
@@ -43,12 +46,12 @@ export function askedBy({ params }: Place): Asked {
   const versus = get('vs', '');
   // A place without a query and a time, such as a link to this page, is at the time that was looked at last.
   const last = params.get('q') || params.get('from') ? null : lastRange();
-  // The link of an alert has the LogQL of its rule, with the threshold.
-  const ofAlert = get('as', '') === 'search', figure = ofAlert && searchOfRule(get('q', '').replace(/ [<>] [\d.]+\)?$/, ''));
+  const ofAlert = get('as', '') === 'search';
   return {
-    query: figure ? figure.query : ofAlert ? asSearch(get('q', '')) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
-    direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', figure ? 'chart' : 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
+    query: ofAlert ? asSearch(get('q', '')) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
+    direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
     versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''), column: get('column', ''),
+    rule: get(ofAlert && isMetric(get('q', '')) ? 'q' : 'rule', ''), group: get('group', ''),
     hash: get('hash', ''), around: instant('at') && get('around', ''), at: instant('at'), columns: params.get('cols') ? get('cols', '').split(',') : null,
   };
 }
@@ -58,7 +61,9 @@ const usual = { limit: 500, direction: 'backward', tab: 'lines', turn: 0, versus
 // ask changes the address, and with it what is shown. What is as usual stays out of it.
 export function ask(a: Asked, replace = false) {
   const said = (name: keyof typeof usual) => (a[name] === usual[name] ? '' : String(a[name]));
+  const hasSameChart = a.query === param('q') && a.column === param('column') && said('tab') === param('tab');
   go('explore', {
+    ...(hasSameChart && { rule: a.rule, group: a.group }),
     q: a.query, from: a.range.from, to: a.range.to, limit: said('limit'), dir: said('direction'), tab: said('tab'), line: a.marked, run: said('turn'), vs: said('versus'), trace: a.trace,
     hash: a.marked && a.hash, around: a.around, at: a.around && a.at, cols: a.columns?.join(',') ?? '', column: a.tab === 'chart' ? a.column : '', ...view(),
   }, replace);

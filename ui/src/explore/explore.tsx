@@ -190,7 +190,7 @@ export function Explore({ place }: { place: Place }) {
   // A range that is too long fails every request, and one message is enough.
   const tooLong = !!longestRange(fault?.message);
   // Only its table has the bounds of a histogram, and with them its LogQL.
-  const columns = search?.pipes?.histogram && shown?.search === search ? shown.table!.columns : search?.pipes?.figures ?? [];
+  const columns = search?.pipes?.histogram && shown?.search === search ? shown.table!.columns : [...search?.pipes?.groups ?? [], ...search?.pipes?.figures ?? []];
   const preview = useMemo(previews, []);
   return (
     <main class="logs" {...preview}>

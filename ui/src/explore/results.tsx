@@ -79,7 +79,7 @@ export function Results(props: Props) {
   const compare = <Compare versus={versus} {...shown} to={to} />;
   const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
   if (shown.answer.kind === 'series') {
-    return shown.answer.series.length ? <Metric shown={shown} edited={edited} fields={fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes?.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query } : f))))} />
+    return shown.answer.series.length ? <Metric shown={shown} edited={edited} fields={fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes && [...pipes.groups, ...pipes.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query, unit: shown.meaning?.unit ?? f.unit } : f))], shown.meaning?.unit))} />
       : empty;
   }
   const pick = (level: Level, single: boolean) => {

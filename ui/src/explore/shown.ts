@@ -1,5 +1,6 @@
 // What the page for queries has on the screen. A visit keeps it, so this module must not import the address.
 import type { Direction, Figure, QueryAnswer, Table } from '../api';
+import type { Meaning } from '../saved/meaning';
 import type { Search } from '../search/refine';
 import type { Bar } from './charts/bars';
 
@@ -25,6 +26,9 @@ export interface Shown {
   // table is the result of a search with pipes, unless the answer is the chart of its column.
   table?: Table;
   column?: Figure;
+  // meaning describes the series of the answer, and rule the alert whose link has led to them.
+  meaning?: Meaning;
+  rule?: Meaning;
   took: number;
   // left says that there are more lines behind those of the answer, and skipped that there are more before them.
   left: boolean;

@@ -2,9 +2,10 @@
 import { useState } from 'preact/hooks';
 import type { Series } from '../api';
 import { Chart, colorOf, labelsOf, seriesName } from '../explore/charts/chart';
-import { countsLines, type Unit, unitOf, written } from '../explore/charts/measure';
+import { type Unit, unitNamed, written } from '../explore/charts/measure';
 import { filled } from '../explore/charts/metric';
 import { withWindow } from '../logql';
+import { meaningOf } from '../saved/meaning';
 import { placeOf, type Saved } from '../saved/saved';
 import { chosen, loadChart } from '../search/pipes';
 import { searchOf } from '../search/refine';
@@ -33,8 +34,11 @@ export function Panel({ saved, range, turn, zoom }: PanelProps) {
     const steps = { ...all, end: start + Math.max(1, Math.floor(elapsed / step)) * step };
     const warnings = new Set<string>();
     const load = async (logql: string) => {
-      const found = await askSteps(asker(signal, warnings), logql, steps);
-      return { series: countsLines(logql) ? filled(found, start + step, steps.end, step) : found, unit: unitOf(logql) };
+      const [found, { counts, unit }] = await Promise.all([
+        askSteps(asker(signal, warnings), logql, steps),
+        meaningOf(logql, signal),
+      ]);
+      return { series: counts ? filled(found, start + step, steps.end, step) : found, unit: unitNamed(unit) };
     };
     const search = await searchOf(query, start, steps.end, signal);
     const column = chosen(search?.pipes?.figures ?? [], saved.view?.column);

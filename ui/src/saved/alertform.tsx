@@ -1,6 +1,7 @@
 // The form that makes an alert of a query, or edits a rule.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { searched } from '../explore/fields/fields';
+import { useLoad } from '../explore/load';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { anyError } from '../level';
@@ -9,66 +10,54 @@ import { Loading, Locked, Notice } from '../parts';
 import { withStats } from '../search/pipes';
 import { withWorseLevels } from '../search/refine';
 import { nameText } from '../search/write';
-import { niceStep, resolveRange } from '../time';
+import { niceStep, resolveRange, untilNow } from '../time';
 import { Trial } from './alerttrial';
 import { copy } from './copy';
 import { asFile } from './export';
 import { GroupBy, useLabels } from './groupby';
 import { Choice, Duration, LabelsInput } from './inputs';
+import { type Condition, type Form, type Meaning, meaningOf, unexplained } from './meaning';
 import { type Asked, openAlert } from './openalert';
-import { type Input, keyOf, usePreview } from './preview';
-import {
-  asTyped,
-  type Condition,
-  compares,
-  countsAsZero,
-  defaultSummary,
-  drawn,
-  durationMs,
-  durationText,
-  fromStored,
-  groupsOf,
-  missesSingleLine,
-  proposeThreshold,
-  type Rule,
-  ruleYAML,
-  thresholdUnit,
-  toStored,
-  withGroups,
-} from './rule';
+import { draft, hasWhere, usePreview } from './preview';
+import { compares, type Details, durationMs, fromStored, mayGroup, missesSingleLine, ruleYAML, toStored } from './rule';
 import { proposeName } from './rulename';
 import { changeRule, type ListedRule, listRules, ruleName, whyReadOnly } from './rulestore';
 import { TestAlert } from './testalert';
 
 type Place = Pick<ListedRule, 'namespace' | 'group'>;
 
-// mayGroup tells whether a condition can hold for single series. A series without lines is missing, and not low.
-const mayGroup = (when: Condition) => when !== 'below' && when !== 'none';
-
 const durations = ['1m', '5m', '15m', '1h'];
 
-export function AlertForm({ query, range, edit, close }: Asked & { close: () => void }) {
+type Props = Asked & { close: () => void };
+
+// AlertForm waits until the store has read the edited rule back.
+export function AlertForm(props: Props) {
+  const rule = props.edit?.rule;
+  const { data } = useLoad(async () => rule && (rule.alert ? meaningOf : unexplained)(rule.expr), []);
+  return rule && !data ? null : <Fields {...props} original={data} />;
+}
+
+function Fields({ query, range, edit, close, original }: Props & { original?: Meaning }) {
   const features = useFeatures();
   const readOnly = features && whyReadOnly(features);
   // edited follows the rule through each save.
   const [edited, setEdited] = useState(edit);
-  const original = useMemo(() => edit && fromStored(edit.rule), []);
+  // The store fills in what the user has not entered. The condition where is a part of the query.
+  const [input, setInput] = useState<Form>(() => {
+    const form = original?.form ?? { q: query };
+    return form.when === 'where' ? { q: form.q, window: form.window } : form;
+  });
   // The window already smooths the values, and a pending period as long as the window would miss every short burst.
-  const [input, setInput] = useState<Input>(() =>
-    original
-      ? { ...original, ...(edit?.rule.alert && asTyped(original)) }
-      : {
-          query,
-          wait: '0s',
-          severity: 'warning',
-          labels: {},
-          lines: true,
-          ...(query.includes('| stats last_seen') ? { when: 'silent', window: '7d' } : { when: 'above' }),
-        },
+  const [details, setDetails] = useState<Details>(() =>
+    edit ? fromStored(edit.rule, original?.summary) : { wait: '0s', severity: 'warning', labels: {}, lines: true },
   );
   const [status, setStatus] = useState<{ busy?: boolean; saved?: Place; copied?: boolean; error?: string }>({});
-  const change = (changed: Partial<Input>) => {
+  const change = (changed: Partial<Form>) => {
     setInput((now) => ({ ...now, ...changed }));
+    setStatus((now) => ({ busy: now.busy }));
+  };
+  const amend = (changed: Partial<Details>) => {
+    setDetails((now) => ({ ...now, ...changed }));
     setStatus((now) => ({ busy: now.busy }));
   };
   const [existing, setExisting] = useState<ListedRule[]>();
@@ -80,51 +69,43 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
   const box = useRef<HTMLElement>(null);
   useEffect(() => box.current!.querySelector<HTMLElement>(query ? 'input' : 'textarea')!.focus(), []);
 
-  const { start: selected, end } = useMemo(() => resolveRange(range), [range]);
+  const { start: selected, end } = useMemo(() => untilNow(resolveRange(range)), [range]);
   // In a few minutes around an incident, a rare event would look usual.
   const start = Math.min(selected, end - 3600e3);
   const step = Math.max(60e3, niceStep(end - start, 500));
-  const { when } = input;
-  const [counted, setCounted] = useState('');
+  const preview = usePreview(input, edit?.rule.expr, start, end, step);
+  const previewed = preview?.of === input;
+  const { rule, search } = preview ?? {};
+  // While the store refuses the input, the form keeps the proposals that it has shown.
+  const accepted = useRef(original);
+  accepted.current = rule ?? accepted.current;
+  const { form, quantity, unit, expr = '' } = accepted.current ?? {};
+  const implied = form?.when === 'where' ? undefined : form?.when;
+  const when = hasWhere(search) ? 'where' : (input.when ?? implied ?? 'above');
+  const threshold = input.threshold ?? (form?.when === when ? form.threshold! : '');
+  const metric = isMetric(input.q);
+  const window = metric ? windowOf(input.q).replace(/^\$.*/, '5m') : (input.window ?? form?.window);
   // A job that is silent has no lines in the range of the preview.
-  const since = Math.min(start, end - durationMs(input.window ?? ''));
-  const { labels, fields, service } = useLabels(counted, since, start, end);
-  const sources = ['job', 'host'].filter((name) => labels.includes(name));
-  // A metric query has its own grouping.
-  const countBy = mayGroup(when) ? (input.by ?? (when === 'silent' && sources.length ? sources : [service])) : [];
-  const by = isMetric(input.query) ? groupsOf(input.query) : countBy;
-  const asked = { ...input, by };
-  const preview = usePreview(asked, original?.query, start, end, step);
-  const previewed = preview?.key === keyOf(asked);
-  const metric = preview?.query ?? '';
-  const search = preview?.search;
-  useEffect(() => setCounted(search?.logql ?? logPart(metric) ?? ''), [metric]);
-  const values = (preview?.series ?? []).flatMap((s) => s.values.map(([, v]) => Number(v)));
-  const points = ((preview?.series?.length ?? 0) * (end - start)) / step;
-  const limit = input.threshold ?? proposeThreshold(metric, when, values, points);
-  const name =
-    input.name ??
-    (metric &&
-      proposeName(
-        metric,
-        when,
-        (existing ?? []).map((r) => ruleName(r.rule)),
-      ));
-  const rule: Rule = { ...input, name: name.trim(), query: metric, threshold: Number(limit) };
-  const stored = toStored(rule, edited?.rule);
+  const since = Math.min(start, end - durationMs(window));
+  const { labels, fields } = useLabels(search?.logql ?? logPart(expr) ?? '', since, start, end);
+  const taken = (existing ?? []).map((r) => ruleName(r.rule));
+  const typedName = details.name ?? (accepted.current ? proposeName(accepted.current, taken) : '');
+  const name = typedName.trim();
+  const stored = toStored({ ...details, name }, rule ?? unexplained(''), edited?.rule);
+  const overwritten = rule?.groups?.find((label) => stored.labels?.[label] && !edit?.rule.labels?.[label]);
 
   // A new alert replaces the only alert of its name, if the user agrees. In all other cases the name must be free.
-  const renamed = !edited || ruleName(edited.rule) !== rule.name;
-  const sameName = renamed && !status.saved ? (existing ?? []).filter((r) => ruleName(r.rule) === rule.name) : [];
+  const renamed = !edited || ruleName(edited.rule) !== name;
+  const sameName = renamed && !status.saved ? (existing ?? []).filter((r) => ruleName(r.rule) === name) : [];
   const [other] = sameName;
   const replaces = !edited && sameName.length === 1 && other.rule.alert && !other.read_only;
-  const place = edited ?? (replaces ? other : { namespace: 'alerts', group: rule.name });
+  const place = edited ?? (replaces ? other : { namespace: 'alerts', group: name });
   const file = asFile(ruleYAML(place.group, stored));
   const save = async () => {
     setStatus({ busy: true });
     box.current!.focus(); // A disabled button would swallow Escape.
-    // The proposals must not change when the list has this rule.
-    setInput((now) => ({ ...now, name, threshold: limit }));
+    // The proposed name must not change when the list has this rule.
+    setDetails((now) => ({ ...now, name }));
     const error = await changeRule(place, stored).catch((e: Error) => e.message);
     if (edited && !error) setEdited({ ...edited, rule: stored });
     await loadExisting();
@@ -140,24 +121,28 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
 
   const records = !!edit?.rule.record;
   const title = edit ? 'Edit rule' : 'New alert rule';
-  const window = isMetric(input.query) ? windowOf(input.query) : metric && (input.window ?? '5m');
-  const unit = thresholdUnit(metric);
-  const inWindow = (v: string) => (isMetric(input.query) ? { query: withWindow(input.query, v) } : { window: v });
+  const inWindow = (v: string) => (metric ? { q: withWindow(input.q, v) } : { window: v });
   const setCondition = (next: string) => {
     const other = (next === 'silent') !== (when === 'silent') && inWindow(next === 'silent' ? '7d' : '5m');
-    change({ when: next as Condition, threshold: undefined, ...other });
+    change({ when: next as Condition, threshold: undefined, ...(other && { ...other, by: undefined }) });
   };
-  const groups = search?.pipes ? search.pipes.groups.map((group) => group.name) : mayGroup(when) && by;
+  const piped = search?.pipes?.count && (when !== 'silent' || search.pipes.groups.length > 0);
+  const by = metric ? form?.by : mayGroup(when) ? (input.by ?? form?.by) : undefined;
+  const groups = piped ? search.pipes!.groups.map((group) => group.name) : by;
   const setGroups = (names: string[]) => {
     // A field needs a stage that makes a label of it.
     const field = names.find((name) => !labels.includes(name) && !by?.includes(name));
-    if (search && (search.pipes || field)) return change({ query: withStats(search, { by: names.map(nameText) }) });
-    const query = field ? addStage(input.query, searched(field).stage) : input.query;
+    if (search && (piped || field)) return change({ q: withStats(search, { by: names.map(nameText) }) });
+    const before = metric ? form!.q : input.q;
+    const q = field ? addStage(before, searched(field).stage) : before;
     const next = names.map((name) => (name === field ? searched(field).name : name));
-    change(isMetric(query) ? { query: withGroups(query, next) } : { query, by: next });
+    if (!metric) return change({ q, by: next });
+    draft({ q, by: next }).then(
+      ({ form }) => change({ q: form.q }),
+      (e) => setStatus({ error: e.message }),
+    );
   };
-  const neverFires = when === 'silent' && !!metric && rule.threshold * 1e3 >= durationMs(window);
-  const wider = records ? undefined : withWorseLevels(input.query);
+  const wider = records ? undefined : withWorseLevels(input.q);
   const closeOnEscape = (e: KeyboardEvent) => {
     if (e.key !== 'Escape') return;
     e.stopPropagation();
@@ -171,7 +156,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
           <Icon name="x" />
         </button>
       </header>
-      <Loading on={!previewed && !!input.query.trim()} />
+      <Loading on={!previewed && !!input.q.trim()} />
       <form
         onSubmit={(e) => {
           e.preventDefault();
@@ -181,7 +166,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
         <div class="scroll">
           <label>
             Name
-            <input required value={name} onInput={(e) => change({ name: e.currentTarget.value })} />
+            <input required value={typedName} onInput={(e) => amend({ name: e.currentTarget.value })} />
           </label>
           <label>
             Query
@@ -189,13 +174,13 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
               required
               rows={3}
               spellcheck={false}
-              value={input.query}
-              onInput={(e) => change({ query: e.currentTarget.value })}
+              value={input.q}
+              onInput={(e) => change({ q: e.currentTarget.value })}
             />
           </label>
           {wider && (
-            <Notice kind="odd" label={`Use ${anyError}`} act={() => change({ query: wider })}>
-              This misses critical and fatal lines.
+            <Notice kind="odd" label={`Use ${anyError}`} act={() => change({ q: wider })}>
+              This query misses critical and fatal lines.
             </Notice>
           )}
           {previewed && preview.error && <Notice kind="bad">Preview failed: {preview.error}</Notice>}
@@ -205,24 +190,22 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                 <Choice
                   label="Condition"
                   value={when}
-                  values={['above', 'below', 'none', 'silent', 'any']}
+                  values={when === 'where' ? [] : ['above', 'below', 'none', 'silent', 'any']}
                   set={setCondition}
                 />
                 {when === 'silent' && (
-                  <Duration
-                    label="Silence"
-                    value={durationText(rule.threshold)}
-                    set={(v) => change({ threshold: durationMs(v) / 1e3 })}
-                  />
+                  <Duration label="Silence" value={threshold} set={(threshold) => change({ threshold })} />
+                )}
+                {when === 'where' && (
+                  <p class="small quiet">Fires for each row of the table. Edit the thresholds in the query.</p>
                 )}
                 {compares(when) && (
                   <label>
-                    Threshold{unit && ` (${unit})`}
+                    Threshold{quantity && ` (${quantity})`}
                     <input
-                      type="number"
-                      step="any"
+                      placeholder="20, 5% or 500ms"
                       required
-                      value={limit}
+                      value={threshold}
                       onInput={(e) => change({ threshold: e.currentTarget.value })}
                     />
                   </label>
@@ -232,70 +215,62 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                 {window && <Duration label="Window" value={window} set={(v) => change(inWindow(v))} />}
                 <Choice
                   label="Pending period"
-                  value={input.wait}
+                  value={details.wait}
                   values={['0s', ...durations]}
-                  set={(wait) => change({ wait })}
+                  set={(wait) => amend({ wait })}
                 />
                 <Choice
                   label="Severity"
-                  value={input.severity}
+                  value={details.severity}
                   values={['info', 'warning', 'critical']}
-                  set={(severity) => change({ severity })}
+                  set={(severity) => amend({ severity })}
                 />
               </div>
-              {search?.pipes?.figures[0]?.unit === 'ratio' && compares(when) && (
+              {piped && (unit === 'percent' || input.min_lines !== undefined) && compares(when) && (
                 <label>
-                  Least number of lines in the window
+                  Minimum number of lines in the window
                   <input
                     type="number"
                     min="1"
                     placeholder="1"
-                    value={input.least ?? ''}
-                    onInput={(e) => change({ least: e.currentTarget.value })}
+                    value={input.min_lines ?? ''}
+                    onInput={(e) => change({ min_lines: e.currentTarget.value })}
                   />
                 </label>
               )}
               {groups && when !== 'none' && <GroupBy by={groups} labels={labels} fields={fields} set={setGroups} />}
               {when === 'silent' && (
-                <p class={neverFires ? 'why' : 'small quiet'}>
-                  The window must be longer than the silence. Whatever is silent for the whole window counts as retired,
-                  and its alert ends.
+                <p class="small quiet">
+                  The window must be longer than the silence. A group that stays silent for the whole window is
+                  considered retired, and its alert resolves.
                 </p>
               )}
-              {metric && missesSingleLine(rule) && (
+              {rule && missesSingleLine(rule, details.wait) && (
                 <Notice kind="odd">
                   A single line never fires this alert: it leaves the window before the pending period ends. Choose
                   “None” if one line should be enough.
                 </Notice>
               )}
-              {when === 'below' && !countsAsZero(metric) && (
+              {(when === 'below' || when === 'where') && rule?.op?.[0] === '<' && (
                 <p class="small quiet">
-                  A series without lines has no value, so it is never below the threshold. Use “Has no lines” for that
-                  case.
+                  A group without lines has no value, so it is never below the threshold. To be alerted when a service
+                  or a job stops logging, use “Has not logged for”.
                 </p>
               )}
-              {preview?.series && (
-                <Trial
-                  rule={
-                    preview.when === 'silent' ? drawn({ ...rule, when: 'silent' }) : { ...rule, when: preview.when }
-                  }
-                  series={preview.series}
-                  start={start}
-                  end={end}
-                  step={step}
-                />
+              {rule && preview?.series && (
+                <Trial rule={rule} wait={details.wait} series={preview.series} start={start} end={end} step={step} />
               )}
-              <LabelsInput labels={input.labels} set={(labels) => change({ labels })} />
+              <LabelsInput labels={details.labels} set={(labels) => amend({ labels })} />
               <label>
                 Summary
                 <input
-                  value={rule.summary ?? defaultSummary(rule)}
-                  onInput={(e) => change({ summary: e.currentTarget.value })}
+                  value={stored.annotations?.summary ?? ''}
+                  onInput={(e) => amend({ summary: e.currentTarget.value })}
                 />
               </label>
               {when !== 'none' && (
                 <label class="check">
-                  <input type="checkbox" checked={input.lines} onChange={() => change({ lines: !input.lines })} />
+                  <input type="checkbox" checked={details.lines} onChange={() => amend({ lines: !details.lines })} />
                   Include the newest lines in the notification
                 </label>
               )}
@@ -313,7 +288,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
               )}
             </>
           )}
-          {metric && (
+          {rule && (
             <details>
               <summary>YAML</summary>
               <pre>{file}</pre>
@@ -332,10 +307,15 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
           )}
           {other && !status.busy && (
             <Notice kind="odd">
-              A rule named {rule.name} already exists. {replaces ? 'Replace it, or choose' : 'Choose'} another name.
+              A rule named {name} already exists. {replaces ? 'Replace it, or choose' : 'Choose'} another name.
               <code class="cut" title={other.rule.expr}>
                 {other.rule.expr}
               </code>
+            </Notice>
+          )}
+          {overwritten && (
+            <Notice kind="bad">
+              The rule’s label “{overwritten}” would overwrite the group of the same name. Remove one of them.
             </Notice>
           )}
           {readOnly && <Locked>{readOnly} You can copy the rule as YAML.</Locked>}
@@ -347,7 +327,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
               </a>
             </p>
           )}
-          {status.saved && !records && features?.alertmanager && <TestAlert {...status.saved} rule={rule.name} />}
+          {status.saved && !records && features?.alertmanager && <TestAlert {...status.saved} rule={name} />}
           <div class="do">
             {!readOnly && (
               <button
@@ -355,8 +335,8 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                 class="b primary"
                 disabled={
                   !previewed ||
-                  !metric ||
-                  neverFires ||
+                  !rule ||
+                  !!overwritten ||
                   (features && !existing) ||
                   status.busy ||
                   !!status.saved ||
@@ -369,7 +349,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
             <button
               type="button"
               class="b"
-              disabled={!previewed || !metric}
+              disabled={!previewed || !rule}
               onClick={() => copy(file).then((copied) => setStatus((now) => ({ ...now, copied })))}
             >
               <Icon name="copy" />

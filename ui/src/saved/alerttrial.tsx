@@ -1,17 +1,20 @@
 // How an alert would have behaved in a past time range.
 import type { Series } from '../api';
-import { unitOf, written } from '../explore/charts/measure';
+import { unitNamed, written } from '../explore/charts/measure';
 import { Icon } from '../icons/icon';
 import { Axis } from '../parts';
 import { clockText, spanText } from '../span';
+import { emptyGroup } from '../text';
 import { union } from './export';
-import { compares, drawn, durationMs, firings, type Rule, thresholdUnit } from './rule';
+import type { Meaning } from './meaning';
+import { durationMs, firings, holds } from './rule';
 import './alerttrial.css';
 
 type Interval = [from: number, to: number];
 
 interface Props {
-  rule: Rule;
+  rule: Meaning;
+  wait: string;
   series: Series[];
   start: number;
   end: number;
@@ -21,7 +24,11 @@ interface Props {
 // mostDrawn is how many series the chart has, which is the number of its colours.
 const mostDrawn = 8;
 
-const nameOf = ({ metric }: Series) => Object.values(metric).join(' ');
+const nameOf = ({ metric }: Series, { groups = [] }: Meaning) =>
+  [...new Set([...groups, ...Object.keys(metric)])]
+    .sort()
+    .map((name) => metric[name] ?? emptyGroup)
+    .join(' ');
 const peakOf = ({ values }: Series) => values.reduce((peak, [, v]) => Math.max(peak, Number(v) || 0), 0);
 const colour = (i: number) => `var(--series-${i + 1})`;
 
@@ -35,12 +42,12 @@ function axisTop(value: number): number {
 // Chart draws the values of the query with the threshold, and shades the times in which the alert would have fired.
 // Of many series it has those that come closest to firing.
 function Chart({ rule, series, start, end, step, times }: Props & { times: Interval[] }) {
-  const order = rule.when === 'below' ? -1 : 1;
+  const order = rule.op?.[0] === '<' ? -1 : 1;
   const few = series.toSorted((a, b) => order * (peakOf(b) - peakOf(a))).slice(0, mostDrawn);
-  const limit = compares(rule.when) ? rule.threshold : 0;
+  const { limit } = rule;
+  const hasThreshold = rule.op && rule.form.when !== 'none';
   const most = axisTop(Math.max(limit * 1.25, ...few.map(peakOf)));
-  const { query } = drawn(rule);
-  const text = (value: number) => written(value, unitOf(query));
+  const text = (value: number) => written(value, unitNamed(rule.unit));
   const x = (ms: number) => Math.round((1000 * (ms - start)) / (end - start));
   const y = (value: number) => (100 - (100 * Math.max(0, value || 0)) / most).toFixed(1);
   // With round ends, a segment of no length shows a lone value as a dot.
@@ -63,18 +70,18 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
         {few.map((s, i) => (
           <path key={i} style={{ stroke: colour(i) }} d={path(s).join('')} />
         ))}
-        {compares(rule.when) && <path class="above" d={`M0 ${y(limit)}H1000`} />}
+        {hasThreshold && <path class="above" d={`M0 ${y(limit)}H1000`} />}
       </svg>
       <Axis start={start} end={end} />
       <ul aria-label="Legend">
         {few.map((s, i) => (
-          <li key={i} title={nameOf(s)}>
+          <li key={i} title={nameOf(s, rule)}>
             <i style={{ background: colour(i) }} />
-            <span class="cut">{nameOf(s) || thresholdUnit(query) || 'value'}</span>
+            <span class="cut">{nameOf(s, rule) || rule.quantity || 'value'}</span>
           </li>
         ))}
         {series.length > few.length && <li>{series.length - few.length} more not drawn</li>}
-        {compares(rule.when) && (
+        {hasThreshold && (
           <li>
             <i class="above" />
             threshold {text(limit)}
@@ -91,10 +98,30 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
   );
 }
 
+// Ages lists the groups that are watched for silence, the longest silence first.
+function Ages({ rule, series, end }: Props) {
+  const ages = series.map((s) => {
+    const [time, age] = s.values.at(-1)!;
+    return { name: nameOf(s, rule) || 'All lines', age: Math.max(0, Number(age) + end / 1e3 - time) };
+  });
+  if (!ages.length) return <p class="why">No lines match within the window, so there is nothing to watch yet.</p>;
+  return (
+    <ul class="ages" aria-label="Watched groups">
+      {ages
+        .sort((a, b) => b.age - a.age)
+        .map(({ name, age }) => (
+          <li key={name} class={holds(age, rule) ? 'why' : ''}>
+            {name} <span>last logged {written(Math.round(age), 's')} ago</span>
+          </li>
+        ))}
+    </ul>
+  );
+}
+
 export function Trial(props: Props) {
   const { rule, series, start, end, step } = props;
   const fired = series
-    .map((s) => ({ name: nameOf(s), at: firings(s.values, drawn(rule), durationMs(rule.wait), step) }))
+    .map((s) => ({ name: nameOf(s, rule), at: firings(s.values, rule, durationMs(props.wait), step) }))
     .filter(({ at }) => at.length > 0);
   const times = union(fired.flatMap(({ at }) => at));
   const [first] = times;
@@ -102,6 +129,7 @@ export function Trial(props: Props) {
     .slice(0, 3)
     .map(({ name }) => name)
     .join(', ');
+  const side = { '>': 'above', '<': 'below' }[rule.op ?? ''];
   const once = times.length === 1;
   return (
     <>
@@ -111,7 +139,7 @@ export function Trial(props: Props) {
         {first ? (
           <span>
             It would have fired <b>{once ? 'once' : `${times.length} times`}</b>
-            {compares(rule.when) && ` ${rule.when} ${written(rule.threshold, unitOf(rule.query))}`}
+            {side && rule.form.when !== 'none' && ` ${side} ${written(rule.limit, unitNamed(rule.unit))}`}
             {names && ` for ${names}`}
             {fired.length > 3 && ` and ${fired.length - 3} more`}
             {once ? `, from ${clockText(first[0])} to ${clockText(first[1])}.` : `, first at ${clockText(first[0])}.`}
@@ -120,6 +148,7 @@ export function Trial(props: Props) {
           `It would not have fired in the ${Date.now() - end < 600e3 ? 'last' : 'selected'} ${spanText(end - start)}.`
         )}
       </p>
+      {rule.form.when === 'silent' && <Ages {...props} />}
     </>
   );
 }

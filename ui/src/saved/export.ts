@@ -1,25 +1,25 @@
 // A query as others want it: a panel of Grafana, a command, the rule of an alert.
 import { type Column, tenant } from '../api';
-import { unitNamed, unitOf, type Unit } from '../explore/charts/measure';
+import { unitNamed, type Unit } from '../explore/charts/measure';
 import { titleOf } from '../explore/charts/title';
 import { rfc3339 } from '../instants';
-import { isMetric, logPart, withWindow } from '../logql';
+import { isMetric, withWindow } from '../logql';
 import { isSearch } from '../search/terms';
 import { exactRange, type Range } from '../time';
 
 // units are Grafana's names of units.
-const units: Record<Unit, string> = { '': 'short', s: 's', ms: 'ms', us: 'µs', ns: 'ns', B: 'decbytes', '/s': 'cps', 'B/s': 'Bps', ratio: 'percentunit', '%': 'percent', timestamp: 'none' };
+export const units: Record<Unit, string> = { '': 'short', s: 's', ms: 'ms', us: 'µs', ns: 'ns', B: 'decbytes', '/s': 'cps', 'B/s': 'Bps', ratio: 'percentunit', '%': 'percent', timestamp: 'none' };
 
 // grafanaPanel is the JSON of a panel, with all that the schema of panels demands. Without the name of a data source, Grafana takes the
 // first of the type Loki. The panel of a table has a query for each column.
-export function grafanaPanel(query: string, title: string, columns: Column[] = []): string {
+export function grafanaPanel(query: string, title: string, columns: Column[] = [], unit = ''): string {
   const figures = columns.filter((c) => c.logql), datasource = { type: 'loki' }, metric = figures.length > 0 || isMetric(query);
   const target = (refId: string, expr: string) => ({ refId, datasource, expr, queryType: 'range', editorMode: 'code' });
-  const legend = ({ name, logql }: Column) => [name, ...(/\bby \(([\w,]+)\)/.exec(logql!)?.[1].split(',') ?? []).map((label) => `{{${label}}}`)].join(' ');
+  const legend = ({ name }: Column) => [name, ...columns.flatMap(({ label }) => (label ? `{{${label}}}` : []))].join(' ');
   return JSON.stringify({
     title: title || (metric ? titleOf(query) : '') || 'Logs', type: metric ? 'timeseries' : 'logs', datasource, gridPos: { x: 0, y: 0, w: 24, h: metric ? 8 : 12 },
     targets: figures.length ? figures.map((c) => ({ ...target(c.name, withWindow(c.logql!, '$__auto')), legendFormat: legend(c) })) : [target('A', query.replaceAll('$__step', '$__auto'))],
-    fieldConfig: { defaults: metric ? { unit: units[unitOf(query)] } : {}, overrides: figures.map((c) => ({ matcher: { id: 'byFrameRefID', options: c.name }, properties: [{ id: 'unit', value: units[unitNamed(c.unit)] }] })) },
+    fieldConfig: { defaults: metric ? { unit: units[unitNamed(unit)] } : {}, overrides: figures.map((c) => ({ matcher: { id: 'byFrameRefID', options: c.name }, properties: [{ id: 'unit', value: units[unitNamed(c.unit)] }] })) },
     options: metric
       ? { legend: { showLegend: true, displayMode: 'table', placement: 'bottom', calcs: ['max', 'lastNotNull'] }, tooltip: { mode: 'multi', sort: 'desc' } }
       : { showTime: true, showLabels: false, showCommonLabels: false, showLogContextToggle: true, wrapLogMessage: true, prettifyLogMessage: false, enableLogDetails: true, dedupStrategy: 'none', sortOrder: 'Descending' },
@@ -35,9 +35,6 @@ export function command(query: string, range: Range): string {
   const time = last && range.to === 'now' ? `-since=${last[1]}` : `-from=${rfc3339(start)} -to=${rfc3339(end)}`;
   return `logstore ${isSearch(query) ? 'search' : 'query'} -addr=${location.origin}${location.pathname.replace(/\/ui\/.*$/, '')}${tenant.get() && ` -org-id=${quoted(tenant.get())}`} ${time} ${query.startsWith('-') ? '-- ' : ''}${quoted(query)}`;
 }
-
-// numberOf makes a query that has numbers: lines are counted.
-export const numberOf = (query: string) => (isMetric(query) ? query.replaceAll(/\$__(step|auto|interval|range)/g, '5m') : `sum(count_over_time(${logPart(query) ?? query} [5m]))`);
 
 // asFile is the same group as the file of a ruler begins: with the list of its groups.
 export const asFile = (group: string) => 'groups:\n  - ' + group.trimEnd().replaceAll('\n', '\n    ') + '\n';

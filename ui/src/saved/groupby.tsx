@@ -5,10 +5,8 @@ import { knownFields } from '../explore/fields/fieldpick';
 import { useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
 import { selectorOf } from '../logql';
-import serviceLabels from '../servicelabels.json';
 
-// useLabels returns the labels of the streams of a log query since a time, and the one among them that names the
-// service. It also returns the fields of its lines from start on.
+// useLabels returns the labels of the streams of a log query since a time, and its fields from start on.
 export function useLabels(log: string, since: number, start: number, end: number) {
   const selector = selectorOf(log);
   const { data = [] } = useLoad(
@@ -24,7 +22,7 @@ export function useLabels(log: string, since: number, start: number, end: number
     return selector ? (await detectedFields(log, start, end, true)).map((field) => field.label) : [];
   }, [log]);
   const labels = data.filter((name) => !name.startsWith('__'));
-  return { labels, fields, service: serviceLabels.find((name) => labels.includes(name)) ?? serviceLabels[0] };
+  return { labels, fields };
 }
 
 interface Props {

@@ -10,6 +10,7 @@ interface Props {
 }
 
 const texts: Record<string, string> = {
+  where: 'Matches “where”',
   above: 'Is above',
   below: 'Is below',
   none: 'Has no lines',
@@ -81,7 +82,7 @@ export const Duration = (props: Props) => (
     {...props}
     hint="5m"
     values={['1m', '5m', '15m', '1h', '6h', '1d', '7d']}
-    problem={(text) => (isWindow(text) ? '' : 'Write a duration such as 90s, 45m, 26h or 7d, of up to seven days.')}
+    problem={(text) => (isWindow(text) ? '' : 'Enter a duration of up to 7 days, such as 90s, 45m or 26h.')}
   />
 );
 
@@ -101,7 +102,7 @@ export const LabelsInput = ({ labels, set }: { labels: Labels; set: (labels: Lab
     value={Object.entries(labels)
       .map((pair) => pair.join('='))
       .join(', ')}
-    problem={(text) => (pairsOf(text).every(Boolean) ? '' : 'Write labels as team=payments, env=prod.')}
+    problem={(text) => (pairsOf(text).every(Boolean) ? '' : 'Enter name=value pairs, such as team=payments, env=prod.')}
     set={(text) => set(Object.fromEntries(pairsOf(text) as string[][]))}
   />
 );

@@ -1,168 +1,47 @@
-// A rule as its form shows it: its expression, its stored form, and the times in which it would have fired.
-import { countsLines, unitOf } from '../explore/charts/measure';
-import { firstError, logPart, parse, windowOf } from '../logql';
-import { asSearch } from '../search/refine';
+// A rule as its form shows it: its stored form, and the times in which it would have fired.
+import { unitNamed } from '../explore/charts/measure';
 import { threshold as highThreshold } from './export';
-import { searchOfRule } from './figure';
+import type { Condition, Meaning } from './meaning';
 import { ruleName, type StoredRule } from './rulestore';
 
-// Condition says when an alert fires: above or below a threshold, if there are no lines, if the last line of a group
-// is more seconds old than the threshold, or for any result of the query.
-export type Condition = 'above' | 'below' | 'none' | 'silent' | 'any';
-
-export interface Rule {
-  name: string;
-  // query is a metric query.
-  query: string;
-  when: Condition;
-  threshold: number;
+// Details are the parts of a rule beside its expression. The form proposes a name and a summary until there are some.
+export interface Details {
+  name?: string;
   wait: string;
   severity: string;
   // labels are the other labels of the alert.
   labels: Record<string, string | undefined>;
   // lines puts the newest lines into the notification.
   lines: boolean;
-  // summary is the text of the notification. If it is missing, defaultSummary describes the condition.
   summary?: string;
 }
 
-const isBinary = (query: string) => parse(query).topNode.firstChild?.firstChild?.firstChild?.name === 'BinOpExpr';
-
-// countsAsZero tells whether a query is one count, which is zero, and not missing, in a time without lines.
-export const countsAsZero = (query: string) =>
-  countsLines(query) && /^sum\s*\(/.test(query) && !isBinary(query) && !/\)\s*(by|without)\s*\(/.test(query);
-
-// linesIn returns the lines of a query with their window.
-const linesIn = (query: string) => `${logPart(query)} [${windowOf(query) || '5m'}]`;
-
-// watched returns the numbers that a rule compares with its threshold.
-export function watched({ query, when }: Pick<Rule, 'query' | 'when'>): string {
-  if (when === 'none') return `absent_over_time(${linesIn(query)})`;
-  if (when === 'silent') {
-    const times = `${logPart(query)} | unwrap __timestamp__ [${windowOf(query) || '7d'}]`;
-    return `time() - max_over_time(${times}) by (${labelsOf(query).join(', ')})`;
-  }
-  return when === 'below' && countsAsZero(query) ? `${query} or vector(0)` : query;
-}
-
-// drawn returns the rule that a preview shows. The value of absent_over_time is 1 where there are no lines, which a
-// chart would show as their number. A count below 1 fires at the same times.
-export const drawn = <R extends Pick<Rule, 'query' | 'when'>>(rule: R): R =>
-  rule.when === 'none'
-    ? { ...rule, query: `sum(count_over_time(${linesIn(rule.query)}))`, when: 'below', threshold: 1 }
-    : rule.when === 'silent'
-      ? { ...rule, query: watched(rule), when: 'above' }
-      : rule;
-
 // compares tells whether a condition has a threshold.
-export const compares = (when: Condition) => when === 'above' || when === 'below';
+export const compares = (when?: Condition) => when === 'above' || when === 'below';
 
-export function ruleExpr(rule: Pick<Rule, 'query' | 'when' | 'threshold'>): string {
-  const numbers = watched(rule);
-  if (rule.when === 'silent') return `${numbers} > ${rule.threshold}`;
-  if (!compares(rule.when)) return numbers;
-  return `${isBinary(numbers) ? `(${numbers})` : numbers} ${rule.when === 'above' ? '>' : '<'} ${rule.threshold}`;
-}
+// mayGroup tells whether a condition can hold for single series. A series without lines is missing, and not low.
+export const mayGroup = (when?: Condition) => when !== 'below' && when !== 'none';
 
 const newestLines = '{{ range lines 3 }}{{ . }}\n{{ end }}';
 
-const sum = /^sum\s*(?:by\s*\(([\w\s,]*)\)\s*)?(?=\()/;
+// formerSummary matches the defaults of earlier releases, with @ for each template. They follow the threshold, too.
+const formerSummary =
+  /^( in( @)+)?: ((expected (at most|at least|no lines) [^,]*, found |the value is )?@( %| .s|B|B\/s|, (above|below) \S+)?|no lines( in \w+)?|last logged @ ago)$/;
 
-// groupsOf returns the labels by which a query sums. It returns undefined if the query is anything but one such sum.
-export function groupsOf(query: string): string[] | undefined {
-  const match = sum.exec(query);
-  if (!match || outermost(query.slice(match[0].length)).trim()) return undefined;
-  return match[1]?.match(/\w+/g) ?? [];
-}
-
-// labelsOf returns the labels that tell the alerts of a query apart, as far as they are known.
-const labelsOf = (query: string) => groupsOf(query) ?? searchOfRule(query)?.labels ?? [];
-
-export const withGroups = (query: string, by: string[]) =>
-  query.replace(sum, by.length ? `sum by (${by.join(', ')}) ` : 'sum');
-
-const bareValue = '{{ $value }}';
-
-// valueText is the template that writes the value of an alert with its unit.
-function valueText(query: string): string {
-  const unit = unitOf(query);
-  if (unit === 's') return '{{ humanizeDuration $value }}';
-  if (unit === '%') return '{{ printf "%.3g" $value }} %';
-  if (unit.includes('B')) return `{{ humanize $value }}${unit}`;
-  if (/^[mun]s$/.test(unit)) return `{{ printf "%.1f" $value }} ${unit}`;
-  return countsLines(query) && !unit ? bareValue : '{{ printf "%.7g" $value }}';
-}
-
-// defaultSummary reads like "Errors in orders: expected no lines in 5m, found 3".
-export function defaultSummary({ name, query, when, threshold }: Rule, value = valueText(query)): string {
-  if (when === 'none') return `${name}: no lines in ${windowOf(query) || '5m'}`;
-  const where = labelsOf(query)
-    .map((label) => `{{ $labels.${label} }}`)
-    .join(' ');
-  const subject = where ? `${name} in ${where}` : name;
-  if (when === 'silent') return `${subject}: last logged {{ humanizeDuration $value }} ago`;
-  if (when === 'any') return `${subject}: the value is ${value}`;
-  const limit = `at ${when === 'above' ? 'most' : 'least'} ${threshold} ${thresholdUnit(query)}`.trim();
-  const expected = limit.replace(/^at most 0 lines /, 'no lines ').replace(/ 1 lines /, ' 1 line ');
-  return `${subject}: expected ${expected}, found ${value}`;
-}
-
-// formerSummary is the default of earlier releases. Stored rules have it, and it must follow their threshold, too.
-function formerSummary({ name, when, threshold }: Rule): string {
-  const comparison = when === 'any' ? '' : `, ${when} ${threshold}`;
-  return `${name}: ${when === 'none' ? 'no lines' : `{{ $value }}${comparison}`}`;
-}
-
-// conditionOf takes an expression apart. An expression that ruleExpr would not write in the same sense stays whole.
-function conditionOf(expr: string): Pick<Rule, 'query' | 'when' | 'threshold'> {
-  const absent = { query: expr.replace(/^absent_/, 'count_'), when: 'none', threshold: 0 } as const;
-  const tight = (text: string) => text.replace(/\s+(?=\[\w+\]\)$)/, '');
-  if (tight(ruleExpr(absent)) === tight(expr)) return absent;
-  const silent =
-    /^\(?time\(\) - max_over_time\((.*) \| unwrap __timestamp__ ?(\[\w+\])\) (by \([\w, ]*\))\)? > (\d+)$/s;
-  const [, lines, range, by, age] = silent.exec(expr) ?? [];
-  if (lines && logPart(lines) === lines) {
-    return { query: `sum ${by} (count_over_time(${lines} ${range}))`, when: 'silent', threshold: Number(age) };
-  }
-  const [, left = '', operator, number] = /^(.*\S)\s*([<>])\s*(-?[\d.]+(?:e[-+]?\d+)?)$/s.exec(expr) ?? [];
-  const when = operator === '>' ? 'above' : 'below';
-  const inner = left.slice(1, -1);
-  const numbers = left[0] === '(' && !firstError(inner) ? inner : left;
-  const query = when === 'below' ? numbers.replace(/ or vector\(0\)$/, '') : numbers;
-  // These operators bind less tightly than the comparison, which then does not apply to all that stands before it.
-  const looser = /[<>#]|[=!]=|\b(and|or|unless)\b/i.test(outermost(left));
-  if (left && !looser && watched({ query, when }) === numbers) return { query, when, threshold: Number(number) };
-  return { query: expr, when: 'any', threshold: 0 };
-}
-
-// outermost returns a query without its strings and its parentheses.
-function outermost(query: string): string {
-  const shorter = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '').replace(/\([^()]*\)/g, ' ');
-  return shorter === query ? query : outermost(shorter);
-}
-
-// fromStored returns what the form shows of a stored rule.
-export function fromStored(stored: StoredRule): Rule {
-  const expr = stored.expr.trim();
+// fromStored returns what the form shows of a stored rule, whose default summary would end in usual.
+export function fromStored(stored: StoredRule, usual?: string): Details {
   const { severity = '', ...labels } = stored.labels ?? {};
-  const rule: Rule = {
-    name: ruleName(stored),
-    ...(stored.record ? { query: expr, when: 'any', threshold: 0 } : conditionOf(expr)),
-    wait: stored.for ?? '0s',
-    severity,
-    labels,
-    lines: !!stored.annotations?.lines,
-  };
-  const summary = stored.annotations?.summary ?? '';
-  const defaults = [defaultSummary(rule), defaultSummary(rule, bareValue), formerSummary(rule)];
-  return defaults.includes(summary) ? rule : { ...rule, summary };
+  const { summary = '', lines } = stored.annotations ?? {};
+  const name = ruleName(stored);
+  const rest = summary.slice(name.length);
+  const isDefault = summary.startsWith(name) && (rest === usual || formerSummary.test(rest.replace(/{{.*?}}/g, '@')));
+  return { name, wait: stored.for ?? '0s', severity, labels, lines: !!lines, summary: isDefault ? undefined : summary };
 }
 
 // toStored returns the rule to store. It keeps all of the edited rule that the form does not show.
-export function toStored(rule: Rule, edited?: StoredRule): StoredRule {
-  const expr = edited && ruleExpr(rule) === ruleExpr(fromStored(edited)) ? edited.expr : ruleExpr(rule);
+export function toStored(rule: Details, { expr, form, summary = '' }: Meaning, edited?: StoredRule): StoredRule {
   if (edited?.record) return { ...edited, record: rule.name, expr };
-  const lines = rule.lines && rule.when !== 'none' ? newestLines : undefined;
+  const lines = rule.lines && form.when !== 'none' ? newestLines : undefined;
   return {
     ...edited,
     alert: rule.name,
@@ -171,7 +50,7 @@ export function toStored(rule: Rule, edited?: StoredRule): StoredRule {
     labels: { severity: rule.severity || undefined, ...rule.labels },
     annotations: {
       ...edited?.annotations,
-      summary: (rule.summary ?? defaultSummary(rule)) || undefined,
+      summary: (rule.summary ?? rule.name + summary) || undefined,
       lines: (rule.lines && edited?.annotations?.lines) || lines,
     },
   };
@@ -196,37 +75,23 @@ export const ruleYAML = (group: string, rule: StoredRule) =>
 const unitMs: Record<string, number> = { ms: 1, s: 1e3, m: 60e3, h: 3600e3, d: 86400e3, w: 604800e3, y: 31536e6 };
 
 // durationMs reads a duration such as 1h30m.
-export const durationMs = (text: string) =>
+export const durationMs = (text = '') =>
   [...text.matchAll(/([\d.]+)(ms|[smhdwy])/g)].reduce((sum, [, n, unit]) => sum + Number(n) * unitMs[unit], 0);
 
-// durationText writes seconds in the largest unit that divides them.
-export function durationText(seconds: number): string {
-  const unit = ['d', 'h', 'm'].find((name) => (seconds * 1e3) % unitMs[name] === 0) ?? 's';
-  return `${(seconds * 1e3) / unitMs[unit]}${unit}`;
-}
-
-// thresholdUnit says what a threshold counts, such as "lines in 5m".
-export function thresholdUnit(query: string): string {
-  const unit = unitOf(query);
-  const window = windowOf(query);
-  const counts = countsLines(query) && !/\bcount\s*(\(|by\b|without\b)/.test(query.split('{')[0]);
-  const names: Record<string, string> = { s: 'seconds', B: 'bytes', 'B/s': 'bytes/s', ratio: '' };
-  const name = counts && !unit.includes('B') ? `lines${unit}` : (names[unit] ?? unit);
-  return [name, window && `${counts && !unit.includes('/') ? 'in' : 'over'} ${window}`].filter(Boolean).join(' ');
-}
+// holds tells whether a value meets the condition of a rule.
+export const holds = (value: number, { op, limit }: Meaning) =>
+  !op ||
+  (op === '!='
+    ? value !== limit
+    : op.includes(value > limit ? '>' : value < limit ? '<' : value === limit ? '=' : '!'));
 
 // firings are the times in which a series met the condition for at least as long as the rule waits. A missing step
 // ends an alert, as it does in the ruler. Times are milliseconds.
-export function firings(
-  values: [number, string][],
-  { when, threshold }: Pick<Rule, 'when' | 'threshold'>,
-  wait: number,
-  step: number,
-): [number, number][] {
+export function firings(values: [number, string][], rule: Meaning, wait: number, step: number): [number, number][] {
   const runs: [number, number][] = [];
   for (const [seconds, text] of values) {
     const at = seconds * 1e3;
-    if (compares(when) && !(when === 'above' ? Number(text) > threshold : Number(text) < threshold)) continue;
+    if (!holds(Number(text), rule)) continue;
     const last = runs.at(-1);
     if (last && at - last[1] < 1.5 * step) last[1] = at;
     else runs.push([at, at]);
@@ -244,60 +109,16 @@ function lowThreshold(values: number[]): number {
 const fewLines = 5;
 
 // proposeThreshold proposes a threshold from the values of a query. points is the number of values if none is missing.
-export function proposeThreshold(query: string, when: Condition, values: number[], points: number): number {
-  if (when === 'silent') return 25 * 3600; // A daily job may be an hour late.
-  if (when === 'below') return lowThreshold(values);
-  const usual = /^lines in/.test(thresholdUnit(query)) ? values.filter((value) => value >= fewLines) : values;
+export function proposeThreshold(rule: Meaning, values: number[], points: number): string {
+  const unit = unitNamed(rule.unit);
+  const usual = unit ? values : values.filter((value) => value >= fewLines);
   // A count has no value at a time without lines. If most times have none or few, one line is worth an alert.
-  const rare = countsLines(query) && usual.length <= points / 2;
-  return rare ? 0 : highThreshold(values);
+  const rare = rule.compares_count && usual.length <= points / 2;
+  const value = rule.form.when === 'below' ? lowThreshold(values) : rare ? 0 : highThreshold(values);
+  if (unit === 's' && value < 1) return `${Number((value * 1e3).toFixed(6))}ms`;
+  return value + (/^([mun]?s|%|B)$/.test(unit) ? unit : '');
 }
 
 // missesSingleLine tells whether a rule asks for any line, but waits for longer than a line stays in its window.
-export function missesSingleLine(rule: Rule): boolean {
-  const { query, when, threshold } = conditionOf(ruleExpr(rule));
-  const window = durationMs(windowOf(query));
-  const anyLine = when === 'above' && threshold === 0 && !/\babsent_over_time\b/.test(query);
-  return anyLine && window > 0 && durationMs(rule.wait) >= window;
-}
-
-// asTyped returns the search, the window and the labels of which the form makes a query. Any other query stays as it is.
-export function asTyped({ query, when }: Pick<Rule, 'query' | 'when'>): {
-  query: string;
-  window?: string;
-  by?: string[];
-  least?: string;
-} {
-  const piped = searchOfRule(query);
-  if (piped) return { query: piped.query, window: piped.window, least: piped.least };
-  const count = when === 'none' ? `sum(${query})` : query;
-  const [, lines = '', window] = /^sum\(count_over_time\((.*?)\s*\[(\w+)\]\)\)$/s.exec(withGroups(count, [])) ?? [];
-  const search = asSearch(lines);
-  const by = groupsOf(count);
-  // The form would drop the grouping of a search that is compared with a lower bound.
-  const keepsText = search === lines || (when === 'below' && !!by?.length);
-  return keepsText ? { query } : { query: search, window, by };
-}
-
-// describe takes the expression of a rule apart: the query to look at, and the condition in words.
-export function describe(expr: string) {
-  // The store prints each operation in parentheses, and the number of a vector with decimals.
-  const bare = outermost(expr).trim() ? expr : expr.slice(1, -1);
-  const { query, when, threshold } = conditionOf(bare.replace('vector(0.000000)', 'vector(0)'));
-  const window = windowOf(query);
-  const least = searchOfRule(query)?.least;
-  const comparison = compares(when)
-    ? `${when} ${threshold} ${thresholdUnit(query)}${least ? ` of ${least}+ lines` : ''}`.trim()
-    : '';
-  return {
-    query: when === 'any' ? query : asTyped({ query, when }).query,
-    condition:
-      when === 'none'
-        ? `no lines in ${window}`
-        : when === 'silent'
-          ? `silent for over ${durationText(threshold)}`
-          : comparison,
-    by: labelsOf(query),
-    windowMs: when === 'silent' ? threshold * 1e3 : durationMs(window),
-  };
-}
+export const missesSingleLine = ({ op, limit, form: { window } }: Meaning, wait: string) =>
+  op === '>' && limit === 0 && !!window && durationMs(wait) >= durationMs(window);

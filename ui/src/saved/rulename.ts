@@ -1,7 +1,7 @@
 // Proposes the name of an alert, such as NginxStatus5xx or OrdersP95DurationHigh.
 import { parse } from '../logql';
 import { searchesIn } from '../search/refine';
-import type { Condition } from './rule';
+import type { Meaning } from './meaning';
 
 // words returns the words of a name, a value or a regular expression, each with a capital.
 function words(text: string): string[] {
@@ -25,18 +25,11 @@ function termWords(term: string): string[] {
   return /^(\d|True$|False$)/.test(value[0]) ? [...field, value[0]] : value;
 }
 
-// measureWords describes what a query computes, unless it counts lines.
-function measureWords(query: string): string[] {
-  if (query.startsWith('100 * (')) return [/level(>=|:)error/.test(query) ? 'Error' : '', 'Share'];
-  const field = /\{\{number "(.*?)"/.exec(query)?.[1] ?? /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(query)?.[1];
-  if (!field) return /\bbytes_(rate|over_time)\b/.test(query) ? ['Bytes'] : [];
-  const [, name = '', quantile] = /(\w+)_over_time\s*\(\s*([\d.]*)/.exec(query) ?? [];
-  const aggregation = quantile ? `P${Number((Number(quantile) * 100).toFixed(1))}` : name;
-  return words(`${aggregation} ${field.replace(/_(ms|s|seconds)$/, '')}`);
-}
-
 // proposeName returns a name that is not among the taken ones.
-export function proposeName(query: string, when: Condition, taken: string[]): string {
+export function proposeName(
+  { expr: query, form: { when, q }, aggregate = '', op = '' }: Meaning,
+  taken: string[],
+): string {
   const labels: string[][] = [];
   const filters: string[][] = [];
   parse(query).iterate({
@@ -57,10 +50,11 @@ export function proposeName(query: string, when: Condition, taken: string[]): st
     if (/^(service|app)$/.test(name)) labels.unshift(described);
     else if (described.length) filters.push(described);
   }
-  const measure = when === 'none' || when === 'silent' ? [] : measureWords(query);
+  const computed = aggregate === 'share' && /level(>=|:)error/.test(q) ? 'error share' : aggregate;
+  const measure = when === 'none' || when === 'silent' ? [] : words(computed.replace(/_(ms|s|seconds)$/, ''));
   const subject = [...filters.slice(0, 2).flat().slice(0, 5), ...measure];
   const high = measure.length || !subject.length ? 'High' : '';
-  const end = { above: high, below: 'Low', none: 'Absent', silent: 'Silent', any: '' }[when];
+  const end = when === 'none' ? 'Absent' : when === 'silent' ? 'Silent' : { '>': high, '<': 'Low' }[op[0]];
   const all = [...(labels[0] ?? []), ...subject, subject.length ? '' : 'Logs', end];
   const name = [...new Set(all)].join('').slice(0, 50);
   let free = name;

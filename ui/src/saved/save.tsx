@@ -8,7 +8,8 @@ import type { Settings } from '../store';
 import type { Range } from '../time';
 import { param } from '../url';
 import { copy } from './copy';
-import { command, grafanaPanel } from './export';
+import { command } from './export';
+import { loadPanel } from './panel';
 import { paramsOf, save, useSaved, type Saved } from './saved';
 import { saveForTeam, severalTenants, useTeamQueries } from './team';
 import { currentView } from './view';
@@ -58,6 +59,10 @@ function SaveMenu({ query, logql, columns, alert, range: asked, settings, known,
     else { save(saved()); setSaid('Saved in this browser. Copy the link to share it.'); }
   };
   const give = (what: string, text: string, then = '') => copy(text).then((done) => setSaid(done ? `${what} copied.${then}` : text));
+  const givePanel = async () => {
+    const panel = await loadPanel(query, logql, name.trim() || (columns ? query : ''), range, columns);
+    give('Panel', panel, ' In Grafana, add a panel and paste this into Inspect > Panel JSON.');
+  };
   const choice = (icon: IconName, text: string, act: () => void) => <li><button type="button" onClick={act}><Icon name={icon} />{text}</button></li>;
   // It lies within the form of the query: Enter saves, and does not run it.
   return (
@@ -73,7 +78,7 @@ function SaveMenu({ query, logql, columns, alert, range: asked, settings, known,
       <ul>
         {choice('link', 'Copy link', () => give('Link', linkTo(paramsOf(saved()), features?.tenant)))}
         {logql && choice('bell-plus', 'Create alert', () => { close(); alert(); })}
-        {logql && !hasSubsearch(logql) && choice('layout-dashboard', 'Copy as Grafana panel', () => give('Panel', grafanaPanel(logql, name.trim() || (columns ? query : ''), columns), ' In Grafana, open Inspect, Panel JSON in a new panel and paste it.'))}
+        {logql && !hasSubsearch(logql) && choice('layout-dashboard', 'Copy as Grafana panel', () => givePanel().catch((e) => setSaid(`Not copied: ${e.message}`)))}
         {choice('terminal', 'Copy as command', () => give('Command', command(query, range)))}
       </ul>
     </div>

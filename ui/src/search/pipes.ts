@@ -55,12 +55,13 @@ export const chartable = (pipes?: Pipes) => pipes?.figures.filter(({ unit }) => 
 // chosen returns the column of a name. Without one it takes the last, as tables mostly begin with a count.
 export const chosen = (figures: Figure[], name?: string) => figures.find((f) => f.name === name) ?? figures.at(-1);
 
-// forAlert returns the search with one column and all its rows, or without its pipes if it has no columns.
+// forAlert returns the search with one column. Any other pipes stay, so that the store applies or refuses them.
 export function forAlert(search: Search, column: string): string {
   const one = chosen(search.pipes?.figures ?? [], column);
+  if (!one || !search.pipes!.steps.every(isSort)) return search.text;
   // The form counts the lines of a search by itself, for each service.
-  const onlyCounts = one?.logql === search.pipes?.count && !search.pipes?.groups.length;
-  return one && !onlyCounts ? withStats(search, { figures: [figure(one.text)], steps: [] }) : withPipes(search.terms);
+  const onlyCounts = one.logql === search.pipes?.count && !search.pipes?.groups.length;
+  return !onlyCounts ? withStats(search, { figures: [figure(one.text)], steps: [] }) : withPipes(search.terms);
 }
 
 // groupFilter is the filter of LogQL for the lines of a row.

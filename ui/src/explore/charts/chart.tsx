@@ -44,12 +44,14 @@ export function columns(series: Series[]): (number | null)[][] {
 }
 
 interface Props {
+  // limit is the threshold of an alert.
+  limit?: number;
   // was has the series of the time to compare with, drawn as dashes; only are the series that are shown, null for all.
   series: Series[]; was: Series[] | null; only: Set<number> | null; unit: Unit; start: number; end: number; onZoom: (start: number, end: number) => void;
 }
 
 // start and end, in milliseconds, are what was asked for: the axis shows all of it up to the present, also where there is nothing.
-export function Chart({ series, was, only, unit, start, end, onZoom }: Props) {
+export function Chart({ series, was, only, unit, start, end, onZoom, limit }: Props) {
   const host = useRef<HTMLDivElement>(null), zoom = useRef(onZoom);
   zoom.current = onZoom;
   const shown = useMemo(() => series.slice(0, maxLines), [series]);
@@ -70,10 +72,17 @@ export function Chart({ series, was, only, unit, start, end, onZoom }: Props) {
       width: host.current!.clientWidth, height, padding: [8, 28, 0, 0], legend: { show: false },
       cursor: { drag: { x: true, y: false, setScale: false }, y: false, points: { size: 6 } },
       axes: axes(unit), tzDate: dateIn(zone),
-      scales: { x: { range: [start / 1e3, untilNow({ start, end }).end / 1e3] }, y: { range: (_u, min, max) => uPlot.rangeNum(Math.min(0, min ?? 0), max || 1, { min: { pad: 0, soft: 0, mode: 2 }, max: { pad: 0.1 } }) as [number, number] } },
+      scales: { x: { range: [start / 1e3, untilNow({ start, end }).end / 1e3] }, y: { range: (_u, min, max) => uPlot.rangeNum(Math.min(0, min ?? 0), Math.max(max, limit ?? max) || 1, { min: { pad: 0, soft: 0, mode: 2 }, max: { pad: 0.1 } }) as [number, number] } },
       series: [{}, ...shown.map((_s, i) => ({ stroke: css(color(i)), width: 1.75, show: visible(i), points: { show: single }, spanGaps: false })),
         ...before.map(([, i]) => ({ stroke: css(color(i)), width: 1.25, dash: [3, 3], show: visible(i), points: { show: false } }))],
       hooks: {
+        draw: limit === undefined ? [] : [(u) => {
+          const { left, width } = u.bbox, y = u.valToPos(limit, 'y', true), dot = devicePixelRatio;
+          u.ctx.save();
+          u.ctx.fillStyle = css('--error');
+          for (let x = 0; x < width; x += 8 * dot) u.ctx.fillRect(left + x, y, 4 * dot, dot);
+          u.ctx.restore();
+        }],
         setCursor: [(u) => setAt(u.cursor.idx == null || (u.cursor.left ?? -1) < 0 ? null : { i: u.cursor.idx, left: u.cursor.left! + u.bbox.left / devicePixelRatio })],
         setSelect: [(u) => { if (u.select.width >= 4) zoom.current(Math.round(u.posToVal(u.select.left, 'x') * 1e3), Math.round(u.posToVal(u.select.left + u.select.width, 'x') * 1e3)); }],
       },
@@ -81,7 +90,7 @@ export function Chart({ series, was, only, unit, start, end, onZoom }: Props) {
     const resize = new ResizeObserver(() => host.current && plot.setSize({ width: host.current.clientWidth, height }));
     resize.observe(host.current!);
     return () => { resize.disconnect(); plot.destroy(); };
-  }, [data, only, start, end, unit, zone, theme]);
+  }, [data, only, start, end, unit, zone, theme, limit]);
   const tips = at === null ? [] : shown.map((s, i) => ({ i, name: seriesName(s.metric, names), v: data[i + 1]?.[at.i] })).filter((x) => x.v != null && (!only || only.has(x.i))).sort((a, b) => b.v! - a.v!);
   return (
     <figure class="chart" aria-label="Chart. The table below lists its values.">

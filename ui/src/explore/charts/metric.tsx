@@ -16,7 +16,7 @@ import { Chart, colorOf, labelsOf, maxLines, seriesName } from './chart';
 import { change } from './compare';
 import { csvCell } from '../lines/csv.mjs';
 import { save } from '../lines/download';
-import { countsLines, unitOf, written } from './measure';
+import { unitNamed, written } from './measure';
 import { Pick } from '../pick';
 import { Controls } from './controls';
 import { titleOf } from './title';
@@ -63,11 +63,11 @@ interface Props { shown: Shown; edited: Search | null; fields: Field[]; was: Ser
 
 // Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
 export function Metric({ shown, edited, fields, was: other, compare, actions, panel, zoom, run }: Props) {
-  const { query, answer, start, end, step, search, column } = shown, groups = seriesGroups(search?.pipes);
+  const { query, answer, start, end, step, search, column, meaning, rule } = shown, groups = seriesGroups(search?.pipes);
   const [copied, setCopied] = useState('');
-  const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
+  const [series, was] = useMemo(() => (meaning?.counts ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
   const sort = sortOf<By>(['name', ...heads.map(([by]) => by)], 'max'), picked = param('series');
-  const unit = useMemo(() => unitOf(query), [query]), names = useMemo(() => labelsOf(series, groups.map((g) => g.label!)), [series]), color = useMemo(() => colorOf(series), [series]);
+  const unit = unitNamed(meaning?.unit), names = useMemo(() => labelsOf(series, meaning?.groups), [series]), color = useMemo(() => colorOf(series), [series]);
   const rows = useMemo(() => {
     const way = sort.down ? -1 : 1, by = sort.by;
     return rowsOf(series, was, names).sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
@@ -91,7 +91,13 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
       <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}<Controls asked={shown.asked} search={edited} fields={fields} run={run} />{compare}
         <button class="b quiet" title="Copy as a Grafana panel" onClick={() => panel().then((done) => { setCopied(done ? 'Copied' : 'Copy failed'); setTimeout(() => setCopied(''), 4000); })}><Icon name="layout-dashboard" /><span aria-live="polite">{copied || 'Panel'}</span></button>
         <Pick icon="download" label="Download" title="Download as CSV or JSON" pick={(form) => (form === 'csv' ? save('series.csv', 'text/csv', csv(series)) : save('series.json', 'application/json', JSON.stringify(series)))}><option value="csv">CSV</option><option value="json">JSON</option></Pick></header>
-      <Chart series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
+      {rule?.condition && (
+        <p class="quiet">
+          Alert condition: {rule.condition}.{' '}
+          {param('group') && rule.groups && <button class="b quiet" onClick={() => amend({ group: '' }, false)}>Show all groups</button>}
+        </p>
+      )}
+      <Chart limit={rule?.op ? rule.limit : undefined} series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
       {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series. The table lists {series.length > maxRows ? `the first ${maxRows}, and the download contains ` : ''}all of them.</p>}
       <table class="values">
         <thead><tr>{head('name', names.map((n) => groups.find((g) => g.label === n)?.name ?? n).join(', ') || 'series', false)}{heads.filter(([by]) => by !== 'change' || was).map(([by, text]) => head(by, text, true))}<th><span class="unseen">Lines</span></th></tr></thead>

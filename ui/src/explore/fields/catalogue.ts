@@ -4,7 +4,6 @@ import { addFirst, addStage, quote, selectorOf } from '../../logql';
 import { searchesIn, withoutSearches } from '../../search/refine';
 import { isSearch } from '../../search/terms';
 import { fieldText } from '../../search/write';
-import { ofName } from '../charts/measure';
 import { accessFields, accessNames, accessParser, onlyRequests } from './access';
 import { rewritesLines, type Value, withParser } from './clicks';
 import { fieldsIn, searched } from './fields';
@@ -37,7 +36,9 @@ export interface Catalogue {
 export const conversions: Record<string, string> = { duration: 'duration', bytes: 'bytes', float: '', int: '' };
 
 const codes = /(^|_)(id|pid|uid|status|code|port|version|level|line|user|attempt)$|[a-z]I[dD]$/;
-const withUnit = (name: string) => name === 'duration' || ofName(name) !== '';
+// withUnit only guesses whether a number measures something. The store knows its unit.
+const withUnit = (name: string) =>
+  /^duration$|_time$|(_[mun]?|[a-z][MUN])s$|([Ss]ec(ond)?s?|illis|icros|anos|[Bb]ytes)$/.test(name);
 
 export const isNumber = (field: Field) => field.type in conversions;
 

@@ -1,9 +1,10 @@
 import { queryRange } from '../../api';
 import { Icon } from '../../icons/icon';
 import { Spark } from '../../parts';
+import { meaningOf } from '../../saved/meaning';
 import { niceStep } from '../../time';
 import { aggregate, type Figure, figures } from '../charts/figures';
-import { unitOf, written } from '../charts/measure';
+import { unitNamed, written } from '../charts/measure';
 import { Note, useLoad, Waiting } from '../load';
 import { loadNumber, whole } from '../table/groups';
 import { asInPipes, type Field, pipeName, reading, unwrapped } from './catalogue';
@@ -29,7 +30,8 @@ export function Numbers({ log, field, scope, acts, leave }: Props) {
   const loaded = useLoad(
     async (signal) => {
       const step = niceStep(end - start, 48);
-      const [{ series }, ...values] = await Promise.all([
+      const [{ unit }, { series }, ...values] = await Promise.all([
+        meaningOf(query('max', '[1m]'), signal),
         queryRange({ query: query('p95', `[${step}ms]`), start, end, step: `${step / 1e3}` }, 'Source=ui', signal),
         ...listed.map((figure) => loadNumber(query(figure, whole(scope)), scope, signal)),
       ]);
@@ -37,14 +39,13 @@ export function Numbers({ log, field, scope, acts, leave }: Props) {
       for (const [t, value] of series[0]?.values ?? []) {
         course[Math.max(0, Math.min(course.length - 1, Math.round((t * 1e3 - start) / step)))] = Number(value);
       }
-      return { course, values };
+      return { course, values, unit: unitNamed(unit) };
     },
     [samples, scope.tag],
   );
   if (!loaded.data) return loaded.loading ? <Waiting rows={3} /> : <Note state={loaded} />;
-  const { course, values } = loaded.data;
+  const { course, values, unit } = loaded.data;
   if (Number.isNaN(values[0])) return <p class="quiet">No values.</p>;
-  const unit = unitOf(query('max', '[1m]'));
   const name = pipeName(field);
   const pipe = (pipes: string) => () => {
     acts.pipe(pipes, 'lines', reading(acts.source, field));
