@@ -30,10 +30,11 @@ func hashPassword() *cli.Command {
 	return &cli.Command{
 		Name:    "hash",
 		Summary: "hash a password for password_hash",
-		Help: "The password is asked for on a terminal, or is the first line of the standard input. It is not an argument, because all users of a machine " +
-			"can see those of a process.\n\n  echo \"$PASSWORD\" | logstore auth hash",
+		Help: "Prompts for the password on a terminal, or reads the first line of standard input.\n" +
+			"It cannot be passed as an argument, because other users of the machine could see it.\n\n" +
+			"  echo \"$PASSWORD\" | logstore auth hash",
 		Flags: func(set *flag.FlagSet) {
-			set.IntVar(&cost, "cost", auth.DefaultCost, "Cost of bcrypt, 4 to 14: each step doubles the time.")
+			set.IntVar(&cost, "cost", auth.DefaultCost, "bcrypt cost, from 4 to 14; each step doubles the hashing time")
 		},
 		Run: func(_ context.Context, in *cli.IO, _ []string) error {
 			password, err := readSecret(in, "Password: ")
@@ -55,10 +56,11 @@ func makeToken() *cli.Command {
 	return &cli.Command{
 		Name:    "token",
 		Summary: "generate a random bearer token and its hash for token_hashes",
-		Help: "The token is for the client, and shown only now; the hash is for the file. With -stdin the token is the first line of the standard " +
-			"input: it must be long and random, since its hash is fast to compute.",
+		Help: "Give the token to the client, and put the hash in the users file. The token is shown only once.\n" +
+			"With -stdin, the token is read from the first line of standard input. It must be long and random,\n" +
+			"because its hash is fast to compute.",
 		Flags: func(set *flag.FlagSet) {
-			set.BoolVar(&given, "stdin", false, "Hash the token of the standard input instead of making one.")
+			set.BoolVar(&given, "stdin", false, "hash a token from standard input instead of generating one")
 		},
 		Run: func(_ context.Context, in *cli.IO, _ []string) error {
 			if !given {
@@ -71,7 +73,8 @@ func makeToken() *cli.Command {
 			case err != nil:
 				return err
 			case len(token) < 20:
-				return cli.Usagef("a token of less than 20 characters can be guessed: use a password, or let logstore make a token")
+				return cli.Usagef("a token of less than 20 characters can be guessed: use a password, or let " +
+					"logstore generate a token")
 			}
 			_, err = fmt.Fprintln(in.Stdout, auth.HashToken(token))
 			return err

@@ -24,7 +24,7 @@ import (
 func commands() *cli.Command {
 	root := &cli.Command{
 		Name:    "logstore",
-		Summary: "query a running store, and tools for its bucket and its local directories",
+		Summary: "query a running store, or maintain its bucket and local directories",
 		Help:    "Without a command, logstore runs the store: logstore flags lists its flags.",
 	}
 	root.Sub = append(clients(), tools(root)...)

@@ -21,10 +21,11 @@ func health() *cli.Command {
 	return &cli.Command{
 		Name:    "health",
 		Summary: "check whether a running store is ready",
-		Help: "The exit code is 0 if the store reports that it is ready, else 1, with the reason. With $LOKI_ADDR and\n" +
-			"the variables of certificates, the health check of a container needs no other command for a store that speaks TLS.",
+		Help: "The exit code is 0 if the store reports that it is ready, else 1, with the reason. With $LOKI_ADDR\n" +
+			"and the certificate environment variables set, the same command also works as a container health " +
+			"check over TLS.",
 		Flags: func(set *flag.FlagSet) {
-			set.StringVar(&address, "addr", "", "`URL` of the store, http://127.0.0.1:3100 if not given; $LOKI_ADDR")
+			set.StringVar(&address, "addr", "", "`URL` of the store (default: $LOKI_ADDR, or http://127.0.0.1:3100)")
 			set.StringVar(&url, "url", "", "`URL` of the store's /ready, in place of -addr")
 			set.DurationVar(&timeout, "timeout", 5*time.Second, "timeout of the request")
 			certs.Register(set)

@@ -15,7 +15,7 @@ const helpHead = `logstore stores logs and serves LogQL queries over the API of 
   logstore -config.file=loki.yaml    with a configuration file of Loki; -verify-config only checks it
 `
 
-const helpEnd = "logstore COMMAND -help describes a command, logstore flags lists the flags of the store.\n"
+const helpEnd = "Run logstore COMMAND -help for help on a command, or logstore flags for the flags of the store.\n"
 
 // writeHelp writes the text of -help, which fits on a screen.
 func writeHelp(w io.Writer) error {

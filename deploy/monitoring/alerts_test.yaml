@@ -24,22 +24,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: n, member: c}
             exp_annotations:
-              summary: The member c does not answer the others
-              description: Pushes and queries go on, with the next members in its place. Start it again; after some minutes the others forget it.
+              summary: The member c is not responding to its peers
+              description: Other members are handling its pushes and queries. Restart it; after some minutes its peers remove it from the ring.
       - eval_time: 14m
         alertname: LogstoreIncompleteReads
         exp_alerts:
           - exp_labels: {severity: critical, namespace: n}
             exp_annotations:
-              summary: Answers may lack lines of members that do not answer
-              description: "More members are down than there are spare replicas, or a member is silent or refuses calls. The lines come back with it. Not answering: c."
+              summary: Query results may be missing lines from unresponsive members
+              description: "More members are down than there are spare replicas, or a member is unresponsive or rejects calls. The lines reappear when it recovers. Not answering: c."
       - eval_time: 40m
         alertname: LogstoreMemberDown
         exp_alerts:
           - exp_labels: {severity: warning, job: logs, namespace: n, pod: c}
             exp_annotations:
-              summary: Prometheus does not reach c
-              description: The process is not there, hangs, or is cut off. Look at its log. A member that was removed for good should leave Prometheus' targets.
+              summary: Prometheus cannot scrape c
+              description: The process is down, hung or unreachable. Check its log. If the member was removed permanently, remove it from Prometheus' targets.
   # The member c is cut off: it says that the others are dead, and is the only one that is named.
   - interval: 30s
     input_series:

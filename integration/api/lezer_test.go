@@ -15,10 +15,10 @@ import (
 // ofMeaning are parts of our errors for queries that are syntactically correct but semantically invalid, which an
 // editor's grammar does not detect.
 var ofMeaning = []string{
-	"invalid regular expression", "empty-compatible", "wrong escape", "cannot be grouped", "needs an unwrap", "takes no unwrap", "takes no number",
-	"a log query has no samples", "a number cannot stand beside", "ip() cannot stand behind", "cannot be formatted", "written twice",
-	"expected a whole number above zero", "takes a whole number above zero", "expected a number", "holds no duration", "unexpected + behind the query",
-	"takes a vector, not a number", "unexpected and behind the query", "unexpected > behind the query", "is no number",
+	"invalid regular expression", "empty-compatible", "invalid escape", "cannot be grouped", "needs an unwrap", "cannot be used with unwrap", "does not take a numeric parameter",
+	"expected a metric query, found a log query", "a number cannot be an operand of", "ip() cannot be used with", "cannot be set by label_format", "set twice",
+	"expected a whole number above zero", "takes a whole number above zero", "expected a number", "is not a valid duration", "unexpected + after the query",
+	"takes a vector, not a number", "unexpected and after the query", "unexpected > after the query", "is not a number",
 }
 
 // TestLezer compares the parser with the grammar of Grafana's editor, which highlights and builds queries. Each query

@@ -94,13 +94,13 @@ func TestCommandsOfUsers(t *testing.T) {
 		{with(), "labels", "-username and -password"},
 		{with("LOKI_USERNAME=ann", "LOKI_PASSWORD=wrong"), "labels", "401"},
 		{with("LOKI_BEARER_TOKEN=" + auth.NewToken()), "labels", "401"},
-		{shipper, "query " + query, "the user may not do this"},
-		{ann, "push -label app=x " + file("token"), "the user may not do this"},
-		{ann, "query -org-id=b " + query, "not for this tenant"},
-		{ben, "query -org-id=a " + query, "not for this tenant"},
+		{shipper, "query " + query, "the user lacks permission"},
+		{ann, "push -label app=x " + file("token"), "the user lacks permission"},
+		{ann, "query -org-id=b " + query, "for this operation or tenant"},
+		{ben, "query -org-id=a " + query, "for this operation or tenant"},
 		{with("LOKI_CLIENT_CERT_PATH="+file("stranger.pem"), "LOKI_CLIENT_KEY_PATH="+file("stranger.key")), "labels", "401"},
 		{ann, "labels -ca-cert= -tls-server-name=other.test", "-tls-server-name"},
-		{ann, "labels -addr=" + strings.Replace(p.URL, "https:", "http:", 1), "write https://"},
+		{ann, "labels -addr=" + strings.Replace(p.URL, "https:", "http:", 1), "use https://"},
 		{newShell(t, "LOKI_ADDR="+p.URL), "labels -retries=0", "-ca-cert"},
 		{newShell(t, "LOKI_ADDR="+p.URL), "health", "-ca-cert"},
 		{with(), "health -cert=" + file("ca.pem"), "a client certificate is configured"},
@@ -135,8 +135,8 @@ func TestCommandsWithCertificates(t *testing.T) {
 	bare := newShell(t, "LOKI_ADDR="+p.URL)
 	r := bare.run("labels", "-retries=0", "-ca-cert", file("ca.pem"))
 	require.Equal(t, 1, r.code)
-	require.Contains(t, r.stderr, "give it with -cert and -key")
-	require.Contains(t, bare.run("health", "-ca-cert", file("ca.pem")).stderr, "give it with -cert and -key")
+	require.Contains(t, r.stderr, "set -cert and -key")
+	require.Contains(t, bare.run("health", "-ca-cert", file("ca.pem")).stderr, "set -cert and -key")
 	pair := func(name string) []string {
 		return []string{"-ca-cert", file("ca.pem"), "-cert", file(name + ".pem"), "-key", file(name + ".key")}
 	}

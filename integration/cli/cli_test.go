@@ -159,7 +159,7 @@ func TestCommandLine(t *testing.T) {
 		require.Len(t, harness.LinesOf(sh.ok("series", "-since=6h", `{host="1"}`, `{host="2"}`)), 2)
 		require.Contains(t, sh.ok("series", "-since=6h", "-analyze-labels"), "3 streams, 3 labels")
 		require.Regexp(t, `streams  3\n`, sh.ok("stats", "-since=6h", `{app="web"}`))
-		require.Contains(t, sh.run("detected-fields", "-since=6h", `{app="web"}`).stderr, "ask for a shorter time range")
+		require.Contains(t, sh.run("detected-fields", "-since=6h", `{app="web"}`).stderr, "use a shorter time range")
 		require.Regexp(t, `entries  \d{4}\n`, sh.ok("stats", "-since=2h", `{app="web"}`))
 		require.Contains(t, sh.ok("volume", "-since=2h", "-targetLabels=host", "-output=table", `{app="web"}`), "host  value")
 		require.Contains(t, sh.ok("volume-range", "-since=2h", "-step=30m", "-targetLabels=app", `{app="web"}`), `"app": "web"`)
@@ -218,20 +218,20 @@ func commandMistakes(t *testing.T, sh *shell, p *harness.Process) {
 		{`query -fail-if-empty {app="none"}`, 3, []string{"nothing was found"}},
 		{`query`, 2, []string{"an argument is missing", "logstore query -help"}},
 		{`query -limit=x {app="web"}`, 2, []string{"-limit"}},
-		{`query -from=yesterweek {app="web"}`, 2, []string{`"yesterweek" is no time such as`}},
+		{`query -from=yesterweek {app="web"}`, 2, []string{`invalid time "yesterweek": use`}},
 		{`query -from=1h -to=2h {app="web"}`, 2, []string{"the time range is empty"}},
-		{`query -output=xml {app="web"}`, 2, []string{`no mode "xml"`}},
+		{`query -output=xml {app="web"}`, 2, []string{`unknown mode "xml"`}},
 		{`query -nosuch {app="web"}`, 2, []string{"not defined: -nosuch"}},
-		{`query -org-id= -addr=http://127.0.0.1:1 -retries=0 {app="web"}`, 1, []string{"cannot reach http://127.0.0.1:1", "nothing listens there"}},
+		{`query -org-id= -addr=http://127.0.0.1:1 -retries=0 {app="web"}`, 1, []string{"cannot reach http://127.0.0.1:1", "nothing is listening at this address"}},
 		{`query -addr=` + p.URL + `/nowhere {app="web"}`, 1, []string{"404", "http_path_prefix"}},
-		{`query -addr=http://u:hunter2@[bad {app="web"}`, 2, []string{"the address is no URL"}},
+		{`query -addr=http://u:hunter2@[bad {app="web"}`, 2, []string{"the address is not a URL"}},
 		{`query -ca-cert=/nowhere {app="web"}`, 2, []string{"unable to read CA cert"}},
 		{`tail sum(rate({app="web"}[1m]))`, 1, []string{"only log queries can be tailed"}},
-		{`push -label app`, 2, []string{"want name=value"}},
+		{`push -label app`, 2, []string{"expected name=value"}},
 		{`push`, 2, []string{"a stream needs a label"}},
 		{`push -label app=x /nowhere`, 1, []string{"after 0 lines in 0 requests", "/nowhere"}},
 		{`delete create {app="web"}`, 2, []string{"-from or -since"}},
-		{`nosuch`, 2, []string{`there is no command "nosuch"`}},
+		{`nosuch`, 2, []string{`unknown command "nosuch"`}},
 	} {
 		r := sh.run(strings.Fields(c.args)...)
 		require.Equal(t, c.code, r.code, "%s: %s", c.args, r.stderr)
@@ -243,7 +243,7 @@ func commandMistakes(t *testing.T, sh *shell, p *harness.Process) {
 	}
 	r := newShell(t, "LOKI_ADDR="+p.URL).run("labels")
 	require.Equal(t, 1, r.code)
-	require.Contains(t, r.stderr, "name one with -org-id")
+	require.Contains(t, r.stderr, "set one with -org-id")
 
 	// A rejected line between accepted ones.
 	long := strings.Repeat("x", 300<<10)
@@ -397,5 +397,5 @@ func TestTailCommandComesBack(t *testing.T) {
 	for line, n := range seen {
 		require.Equal(t, 1, n, line)
 	}
-	require.Contains(t, errs.String(), "coming back")
+	require.Contains(t, errs.String(), "reconnecting")
 }

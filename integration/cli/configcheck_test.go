@@ -91,7 +91,7 @@ ruler:
 	require.Contains(t, tried["bucket s3"].Advice, "create the bucket")
 	require.Empty(t, tried["bucket rules"].Error)
 	require.Contains(t, tried[chunkCache].Advice, "redis.password")
-	require.Contains(t, tried[seriesCache].Advice, "nothing answers")
+	require.Contains(t, tried[seriesCache].Advice, "is unreachable")
 	require.Contains(t, tried["alertmanager "+am.URL].Advice, "alertmanager_url")
 	write("logs", "wrong", testservers.RedisPassword)
 	require.Contains(t, check(3)["bucket s3"].Advice, "secret_access_key")

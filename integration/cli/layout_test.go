@@ -25,5 +25,5 @@ func TestLayoutIsKept(t *testing.T) {
 		"index: {prefix: index_, period: 24h}}]}"))
 	other.Launch()
 	require.NotZero(t, other.Wait(time.Minute))
-	require.Contains(t, other.Log(), "there are logs from")
+	require.Contains(t, other.Log(), "onwards were written with")
 }

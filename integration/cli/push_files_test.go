@@ -101,7 +101,7 @@ func TestFollowAsAService(t *testing.T) {
 	require.Eventually(t, stored, time.Minute, 100*time.Millisecond)
 	second := sh.run(args...)
 	require.Equal(t, 1, second.code)
-	require.Contains(t, second.stderr, "another push -follow uses it")
+	require.Contains(t, second.stderr, "another push -follow is using it")
 
 	require.NoError(t, follow.Process.Kill())
 	require.Error(t, follow.Wait())

@@ -87,7 +87,7 @@ func TestEmptyRangeLeadsToTheLines(t *testing.T) {
 	require.Contains(t, sh.run("labels", "none").stderr, "nor at any other time")
 	require.Empty(t, sh.run("labels", "-q", "none").stderr)
 	require.Empty(t, sh.run("query", `rate({app="mail"}[1m]) > 9`).stderr, "the range has lines")
-	require.Contains(t, sh.run("series", "-q", "app:mail", "full").stderr, "cannot test full")
+	require.Contains(t, sh.run("series", "-q", "app:mail", "full").stderr, "cannot filter by full")
 	require.Equal(t, 1, sh.run("series", "full").code)
 	require.Contains(t, sh.run("series", `{app="mail"}`, `{app=`).stderr, "parse error")
 	require.Empty(t, sh.run("query", "vector(1) > 2").stderr)

@@ -132,7 +132,7 @@ func (s *scene) moveToLogstore() {
 	require.Subset(s.t, requests, kept)
 	for _, p := range s.Members {
 		harness.Eventually(s.t, patience, "the member checks Loki's log", func() bool {
-			require.NotContains(s.t, p.Log(), "write-ahead log of Loki")
+			require.NotContains(s.t, p.Log(), "write-ahead log written by Loki")
 			return strings.Contains(p.Log(), "Loki has flushed all its lines")
 		})
 	}

@@ -143,7 +143,7 @@ func joinFailAndLeave(t *harness.Attempt) {
 	double.Launch()
 	t.Watch(double.URL)
 	require.NotZero(t, double.Wait(time.Minute))
-	require.Contains(t, double.Log(), `instance ID "loki-2" lives already`)
+	require.Contains(t, double.Log(), `instance ID "loki-2" is already running`)
 
 	p[3].Start()
 	require.Equal(t, tokens, waitRing(t, p[1], everybody)["loki-3"].Tokens, "they are on its disk")

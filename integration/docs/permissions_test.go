@@ -251,7 +251,7 @@ func runUnderPolicy(t *testing.T, index string) {
 	s3.empty(t, "other", "logstore/")
 	require.Regexp(t, `(?s)acme.*shop`, run("inspect bucket -config.file=other.yaml"))
 	s3.empty(t, "logs", "index/index_")
-	require.Contains(t, run("rebuild-index -write"+file), "may not be listed whole")
+	require.Contains(t, run("rebuild-index -write"+file), "no permission to list all of")
 	require.Contains(t, run("check -grace=0s"+file), "no problem found")
 	require.Regexp(t, `(?s)acme.*shop`, run("inspect bucket"+file))
 

@@ -96,7 +96,7 @@ func TestS3Hangs(t *testing.T) {
 	begin := time.Now()
 	status, body := askLines(t, p, `{app="crash"}`, time.Now().Add(-96*time.Hour), time.Hour)
 	require.Equal(t, http.StatusInternalServerError, status, body)
-	require.Contains(t, body, "the object store does not answer: nothing came from s3")
+	require.Contains(t, body, "the object store does not answer: no response from s3")
 	require.Less(t, time.Since(begin), 30*time.Second)
 	begin = time.Now()
 	require.NoError(t, p.Stop(), p.Log())

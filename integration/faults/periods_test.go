@@ -474,7 +474,7 @@ func TestPeriodWithoutLogsCanBeRemoved(t *testing.T) {
 			s.configure(p.Dir, second)
 			p.Launch()
 			require.NotZero(t, p.Wait(time.Minute))
-			require.Contains(t, p.Log(), "there are logs from "+old.Format(time.DateOnly))
+			require.Contains(t, p.Log(), "logs from "+old.Format(time.DateOnly))
 
 			both.retention = "10d"
 			s.run(p, both)

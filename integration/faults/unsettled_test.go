@@ -44,7 +44,7 @@ func TestUnsettledStateWaitsForTheOperator(t *testing.T) {
 	require.Contains(t, refusal, command)
 	harness.Eventually(t, time.Minute, "the log and the compactor name the doubt", func() bool {
 		status := harness.Request(t, p, http.MethodGet, "/compactor/status", "", http.StatusOK)
-		return strings.Contains(status, "no delete request is carried out") && strings.Contains(p.Log(), command)
+		return strings.Contains(status, "delete requests cannot be processed") && strings.Contains(p.Log(), command)
 	})
 	require.Equal(t, []string{"received"}, s.found(p, "/loki/api/v1/delete", `"status":"(\w+)"`))
 
@@ -57,7 +57,7 @@ func TestUnsettledStateWaitsForTheOperator(t *testing.T) {
 	}
 	require.Contains(t, settle("-from=misspelt", "-write"), "-from must name a store")
 	out := settle()
-	require.Contains(t, out, "1 delete request to carry out")
+	require.Contains(t, out, "1 delete request to process")
 	require.Contains(t, out, "nothing was changed")
 	require.Contains(t, settle("-write"), "settled:")
 	require.Contains(t, settle(), "no state is in doubt")

@@ -29,7 +29,7 @@ func TestLokisWAL(t *testing.T) {
 	t.Parallel()
 	const (
 		tsdb    = "store: tsdb, schema: v13"
-		warning = "has a write-ahead log of Loki"
+		warning = "contains a write-ahead log written by Loki"
 		flushed = "Loki has flushed all its lines"
 	)
 	for name, tc := range map[string]struct{ dir, store, want string }{

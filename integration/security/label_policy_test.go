@@ -201,7 +201,7 @@ func TestLabelPolicyOfATail(t *testing.T) {
 	s.writeUsers("other")
 	require.NoError(t, syscall.Kill(s.p.PID(), syscall.SIGHUP))
 	_, _, err := conn.Read(ctx)
-	require.ErrorContains(t, err, "the users were changed")
+	require.ErrorContains(t, err, "the users file changed")
 }
 
 // TestAllTenants reads the tenant * as users with all tenants and with one, from memory and from the bucket.

@@ -137,7 +137,7 @@ func TestBadIngestRules(t *testing.T) {
 	rules := harness.WriteFile(t, dir, "ingest-rules.yaml", bad)
 	config := harness.WriteFile(t, dir, "config.yaml",
 		"auth_enabled: false\nlogstore: {ingest_rules: {reload_period: 1h, file: "+rules+"}}")
-	const mistake = `ingest-rules.yaml:2:72: rules[0].detect: in rule "secrets": "cards" is no detector`
+	const mistake = `ingest-rules.yaml:2:72: rules[0].detect: in rule "secrets": unknown detector "cards"`
 	require.Contains(t, harness.Output(t, "config", "check", config), mistake)
 	p := harness.NewProcess(t, dir, "-config.file="+config)
 	p.Launch()

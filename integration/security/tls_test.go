@@ -128,6 +128,6 @@ func TestTLSRefused(t *testing.T) {
 	f("{cert_file: cert.pem}", "a certificate and a key are both needed")
 	f("{cert_file: cert.pem, key_file: nowhere.pem}", "cannot read the TLS key")
 	f("{cert_file: cert.pem, key_file: cert.pem}", "cannot use the TLS certificate")
-	f("{cert_file: cert.pem, key_file: key.pem, client_auth_type: RequireAndVerifyClientCert}", "needs the authorities of clients")
+	f("{cert_file: cert.pem, key_file: key.pem, client_auth_type: RequireAndVerifyClientCert}", "requires a CA for client certificates")
 	f("{cert_file: cert.pem, key_file: key.pem, client_ca_file: ca.pem}", "it has no effect without a client_auth_type")
 }

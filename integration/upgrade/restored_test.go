@@ -31,11 +31,11 @@ func TestReleasedRefusalOfFields(t *testing.T) {
 			code int
 			note string
 		}{
-			"field":               {[]string{"status:200"}, 1, "cannot test status:200"},
-			"negated field":       {[]string{"NOT(status:200)"}, 1, "cannot test"},
-			"empty range":         {[]string{"-to=2h", "status:200"}, 1, "cannot test status:200"},
-			"beside a label":      {[]string{"app:web", "status:200"}, 0, "cannot test status:200"},
-			"label of other time": {[]string{"-to=2h", "app:web", "status:200"}, 0, "cannot test status:200"},
+			"field":               {[]string{"status:200"}, 1, "cannot filter by status:200"},
+			"negated field":       {[]string{"NOT(status:200)"}, 1, "cannot filter by"},
+			"empty range":         {[]string{"-to=2h", "status:200"}, 1, "cannot filter by status:200"},
+			"beside a label":      {[]string{"app:web", "status:200"}, 0, "cannot filter by status:200"},
+			"label of other time": {[]string{"-to=2h", "app:web", "status:200"}, 0, "cannot filter by status:200"},
 			"label without match": {[]string{"team:none"}, 0, "reads only the labels of streams"},
 		} {
 			t.Run(command+" "+name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestReleasedPatternsUnderLimits(t *testing.T) {
 				harness.WaitFlushed(t, p, time.Minute)
 			}
 
-			const want = "(?s)was paid.*a limit allows only a sample"
+			const want = "(?s)was paid.*because of a query limit, only a sample"
 			require.Regexp(t, want, harness.Request(t, p, http.MethodGet, shopPatterns, "", http.StatusOK))
 			const changed = `/logstore/api/v1/changed?query={app="shop"}`
 			require.Regexp(t, want, harness.Request(t, p, http.MethodGet, changed+"&patterns=true", "", http.StatusOK))

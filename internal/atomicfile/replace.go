@@ -25,7 +25,7 @@ func Replace(path string, b []byte, perm fs.FileMode) error {
 func ReplaceWith(path string, perm fs.FileMode, write func(io.Writer) error) error {
 	dir := filepath.Dir(path)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("cannot make the directory of %s: %w", path, err)
+		return fmt.Errorf("cannot create the directory of %s: %w", path, err)
 	}
 	// The umask applies to a new file, but not to a chmod.
 	f, err := os.OpenFile(fmt.Sprintf("%s.tmp-%x", path, rand.Uint64()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, perm)

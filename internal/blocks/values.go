@@ -107,9 +107,9 @@ func OutOfRange(block reflect.Value, report func(path, text, rule string)) {
 		case !(n >= 0):
 			report(f.Name, Text(v, f), "")
 		case f.positive && n == 0:
-			report(f.Name, "0", "only more than 0")
+			report(f.Name, "0", "expected a value greater than 0")
 		case f.most > 0 && n > f.most:
-			report(f.Name, Text(v, f), "only 0 to "+strconv.FormatFloat(f.most, 'f', -1, 64))
+			report(f.Name, Text(v, f), "expected a value from 0 to "+strconv.FormatFloat(f.most, 'f', -1, 64))
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 // Errors of invalid sizes.
 var (
-	ErrNumber = errors.New("a size begins with a number")
-	ErrUnit   = errors.New("unknown unit of a size")
+	ErrNumber = errors.New("a size must begin with a number")
+	ErrUnit   = errors.New("unknown size unit")
 	ErrLarge  = errors.New("size too large")
 )
 

@@ -54,7 +54,7 @@ var versions = map[string]uint16{
 func Version(name string) (uint16, error) {
 	v, ok := versions[name]
 	if !ok {
-		return 0, fmt.Errorf("there is no TLS version %q", name)
+		return 0, fmt.Errorf("unknown TLS version %q", name)
 	}
 	return v, nil
 }
@@ -66,7 +66,7 @@ func CipherSuites(names []string) ([]uint16, error) {
 	for _, name := range names {
 		i := slices.IndexFunc(known, func(s *tls.CipherSuite) bool { return s.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("there is no cipher suite %q", name)
+			return nil, fmt.Errorf("unknown cipher suite %q", name)
 		}
 		out = append(out, known[i].ID)
 	}
@@ -80,7 +80,7 @@ func Server(name string, c ServerConfig, m *Metrics, log *slog.Logger) (*tls.Con
 	base := &tls.Config{NextProtos: c.Protocols}
 	var ok bool
 	if base.ClientAuth, ok = clientAuth[c.ClientAuth]; !ok {
-		return nil, fmt.Errorf("there is no client_auth_type %q", c.ClientAuth)
+		return nil, fmt.Errorf("unknown client_auth_type %q", c.ClientAuth)
 	}
 	var err error
 	if base.MinVersion, err = Version(c.MinVersion); err != nil {
@@ -293,7 +293,7 @@ func (f Files) read(before *state) (*state, error) {
 			s.pool = f.base.Clone()
 		}
 		if !s.pool.AppendCertsFromPEM(s.texts[2]) {
-			return nil, errors.New("cannot use the TLS authorities: no certificate in PEM form")
+			return nil, errors.New("cannot use the TLS CA: no certificate in PEM format found")
 		}
 	}
 	return s, nil

@@ -11,6 +11,8 @@ func Plural(n int, what string) string {
 	case n == 1:
 	case strings.HasSuffix(what, "sh"):
 		what += "es"
+	case strings.HasSuffix(what, "ry"):
+		what = strings.TrimSuffix(what, "y") + "ies"
 	default:
 		what += "s"
 	}

@@ -118,7 +118,7 @@ func parse(what string) (*action, error) {
 	if count, rest, ok := strings.Cut(what, "*"); ok {
 		n, err := strconv.ParseInt(count, 10, 64)
 		if err != nil || n < 1 {
-			return nil, fmt.Errorf("%q is no number of passes", count)
+			return nil, fmt.Errorf("%q is not a valid hit count", count)
 		}
 		a.after, what = n, rest
 	}
@@ -136,7 +136,7 @@ func parse(what string) (*action, error) {
 		}
 		a.do = func() error { time.Sleep(d); return nil }
 	default:
-		return nil, fmt.Errorf("%q is none of kill, error, sleep(1s), off", what)
+		return nil, fmt.Errorf("%q is not one of kill, error, sleep(1s), off", what)
 	}
 	return a, nil
 }

@@ -102,7 +102,7 @@ func (a *AzureAD) roundTripper(next http.RoundTripper) (http.RoundTripper, error
 			&azidentity.DefaultAzureCredentialOptions{ClientOptions: options, TenantID: a.TenantID, DisableInstanceDiscovery: ownAuthority})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot use the credentials of Azure AD: %w", err)
+		return nil, fmt.Errorf("cannot use the Azure AD credentials: %w", err)
 	}
 	scope := a.Scope
 	if scope == "" {
@@ -123,7 +123,7 @@ func (t *azureTripper) RoundTrip(req *http.Request) (*http.Response, error) {
 	token, err := t.credential.GetToken(req.Context(), policy.TokenRequestOptions{Scopes: []string{t.scope}})
 	if err != nil {
 		closeBody(req)
-		return nil, fmt.Errorf("cannot get a token of Azure AD: %w", err)
+		return nil, fmt.Errorf("cannot get an Azure AD token: %w", err)
 	}
 	req = req.Clone(req.Context())
 	req.Header.Set("Authorization", "Bearer "+token.Token)

@@ -74,7 +74,7 @@ const maxRedirects = 10
 func checkRedirect(req *http.Request, via []*http.Request) error {
 	switch {
 	case len(via) >= maxRedirects:
-		return errors.New("it redirects in a circle")
+		return errors.New("too many redirects")
 	case req.URL.Scheme == "http" && via[len(via)-1].URL.Scheme == "https":
 		return errors.New("it redirects from https to http, which is not followed")
 	}

@@ -79,7 +79,7 @@ func TestRedirectsKeepMethodAndBody(t *testing.T) {
 	}
 	circle := server(t, func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/", http.StatusFound) })
 	_, _, err := post(t, DefaultConfig, circle.URL)
-	require.ErrorContains(t, err, "circle")
+	require.ErrorContains(t, err, "too many redirects")
 	secure := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, target.URL, http.StatusFound) }))
 	defer secure.Close()
 	trusting := DefaultConfig

@@ -36,7 +36,7 @@ func (g *Google) roundTripper(next http.RoundTripper) (http.RoundTripper, error)
 	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Timeout: tokenTimeout})
 	found, err := g.credentials(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("cannot use the credentials of Google: %w", err)
+		return nil, fmt.Errorf("cannot use the Google credentials: %w", err)
 	}
 	return &oauth2.Transport{Source: found.TokenSource, Base: next}, nil
 }
@@ -78,7 +78,7 @@ func (g *Google) Validate() error {
 func googleKind(text []byte) (google.CredentialsType, error) {
 	var head struct{ Type google.CredentialsType }
 	if json.Unmarshal(text, &head) != nil || head.Type == "" {
-		return "", errors.New("these are no credentials of Google in JSON")
+		return "", errors.New("not valid Google credentials in JSON format")
 	}
 	return head.Type, nil
 }

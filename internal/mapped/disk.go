@@ -21,7 +21,7 @@ const (
 )
 
 // errNoRoom is returned if neither the disk nor the heap has room for a segment.
-var errNoRoom = errors.New("the disk has no room for the cache")
+var errNoRoom = errors.New("not enough disk space for the cache")
 
 // mappedFile is the file of a segment with its mapping. It does not refer to the segment, and outlives it.
 type mappedFile struct {

@@ -17,7 +17,7 @@ var (
 	// time.
 	ErrTooLarge = errors.New("the request needs too much memory")
 	// ErrFull is wrapped by the error of a request that finds the memory taken by others: it may succeed later.
-	ErrFull = errors.New("the memory for requests is taken")
+	ErrFull = errors.New("the memory for requests is exhausted")
 )
 
 // Error is returned to a request that exceeds the budget.
@@ -30,9 +30,10 @@ type Error struct {
 // Error says what the bound is and what to do.
 func (e *Error) Error() string {
 	if errors.Is(e.sentinel, ErrFull) {
-		return fmt.Sprintf("%s: other requests hold the %d MB that there are for all; try again later", e.sentinel, e.Limit>>20)
+		return fmt.Sprintf("%s: other requests hold the %d MB available; try again later", e.sentinel, e.Limit>>20)
 	}
-	return fmt.Sprintf("%s: more than the %d MB that one may take of the process's memory; ask for less at a time, send smaller pushes, or give the process more memory",
+	return fmt.Sprintf("%s: more than the %d MB allowed per request; query less data at a time, send smaller pushes, "+
+		"or give the process more memory",
 		e.sentinel, e.Limit>>20)
 }
 

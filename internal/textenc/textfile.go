@@ -40,7 +40,8 @@ func Suspect(text []byte) *Problem {
 	for line := range bytes.Lines(text) {
 		number++
 		if bytes.HasPrefix(bytes.TrimSpace(line), fence) {
-			return &Problem{number, bytes.Index(line, fence) + 1, "``` is a code fence of Markdown: remove it, and the one at the end"}
+			return &Problem{number, bytes.Index(line, fence) + 1, "``` is a Markdown code fence: remove it, and the " +
+				"one at the end"}
 		}
 		if i := invalid(line); i >= 0 {
 			return &Problem{number, utf8.RuneCount(line[:i]) + 1, "the text is not UTF-8: it was probably saved in a Windows code page. Save it as UTF-8"}
@@ -74,7 +75,8 @@ func suspectLine(line []byte) *Problem {
 		i += size
 		switch {
 		case spaces[r] != "" && (before == ' ' || before == ':' || before == '-'):
-			return &Problem{0, column, "a no-break space (" + spaces[r] + ") stands here, as copied from a web page: put a plain blank"}
+			return &Problem{0, column, "found a no-break space (" + spaces[r] + "), probably copied from a web page: " +
+				"replace it with a normal space"}
 		case r == '#' && before == ' ':
 			return nil
 		case r != ' ' && r != '\t':

@@ -39,8 +39,8 @@ func TestSuspect(t *testing.T) {
 		require.Contains(t, fmt.Sprintf("line %d, column %d: %s", p.Line, p.Column, p.Message), want)
 	}
 	f("a: b\n# f\u00fcr\u00a0x\nc: 'd\u00a0e'\n", "")
-	f("```yaml\na: b\n```\n", "line 1, column 1: ``` is a code fence")
+	f("```yaml\na: b\n```\n", "line 1, column 1: ``` is a Markdown code fence")
 	f("a: b\nf\xfcr: c\n", "line 2, column 2: the text is not UTF-8")
-	f("a:\u00a0b\n", "line 1, column 3: a no-break space (U+00A0)")
-	f("a:\n \u00a0b: c\n", "line 2, column 2: a no-break space")
+	f("a:\u00a0b\n", "line 1, column 3: found a no-break space (U+00A0)")
+	f("a:\n \u00a0b: c\n", "line 2, column 2: found a no-break space")
 }

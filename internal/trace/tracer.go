@@ -76,7 +76,7 @@ func New(c Config, log *slog.Logger) (*Tracer, error) {
 func (c Config) Validate() error {
 	// The text of the parser's error would show a password.
 	if u, err := url.Parse(c.Endpoint); c.Endpoint != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		return errors.New("logstore.tracing.endpoint is no http or https URL")
+		return errors.New("logstore.tracing.endpoint is not an http or https URL")
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func (c Config) exporter(ctx context.Context) (*otlptrace.Exporter, error) {
 		}
 		return otlptracehttp.New(ctx, opts...)
 	default:
-		return nil, fmt.Errorf("the protocol %q is not known, only http/protobuf and grpc", protocol)
+		return nil, fmt.Errorf("unknown protocol %q: use http/protobuf or grpc", protocol)
 	}
 }
 

@@ -19,12 +19,12 @@ func Explain(text []byte, err error) (line int, message string) {
 		_, message, _ = strings.Cut(message, ": ")
 	}
 
-	const tab = "a tab, where only spaces are allowed"
+	const tab = "found a tab where only spaces are allowed"
 	switch {
 	case strings.HasPrefix(message, "unknown anchor"):
-		return line, "a value that begins with * must stand in quotation marks"
+		return line, "a value that begins with * must be quoted"
 	case strings.HasPrefix(message, "found character that cannot start any token"):
-		return firstFailingLine(text, err), tab + ", or a value that must stand in quotation marks"
+		return firstFailingLine(text, err), tab + ", or a value that must be quoted"
 	case strings.HasPrefix(message, "found a tab character"):
 		return firstFailingLine(text, err), tab
 	case message == "did not find expected key",

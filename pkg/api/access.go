@@ -209,7 +209,8 @@ func (a *API) allowsOrigin(u *url.URL) bool {
 }
 
 // errOtherSite rejects cross-site requests, to which the browser adds the credentials for this site.
-var errOtherSite = &statusError{status: http.StatusForbidden, text: "a page of another site may not ask for this"}
+var errOtherSite = &statusError{status: http.StatusForbidden, text: "requests from a web page on another site " +
+	"are not allowed"}
 
 // errGet rejects a GET of a browser that would change something.
 var errGet = &statusError{

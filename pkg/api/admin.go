@@ -22,8 +22,8 @@ func (a *API) index(w http.ResponseWriter, _ *http.Request) error {
 <h1>logstore %s</h1>
 <ul>
 <li><a href="ui/">/ui</a>: search and watch the logs, members, tenants, rules and storage</li>
-<li><a href="ready">/ready</a>: whether it serves</li>
-<li><a href="services">/services</a>: the state of its parts</li>
+<li><a href="ready">/ready</a>: readiness check</li>
+<li><a href="services">/services</a>: the state of its components</li>
 <li><a href="config">/config</a>: the configuration in effect (<a href="config?mode=diff">what differs from the defaults</a>)</li>
 <li><a href="metrics">/metrics</a>: for Prometheus</li>
 <li><a href="loki/api/v1/labels">/loki/api/v1/labels</a>, /loki/api/v1/query_range, ...: the query API, as in Loki</li>

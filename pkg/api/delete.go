@@ -110,7 +110,7 @@ func (a *API) deleteParams(q url.Values) (p deletes.Params, err error) {
 
 var (
 	errDeleteTime  = errors.New("require unix seconds or RFC3339 format")
-	errDeleteRange = errors.New("no log is of that time")
+	errDeleteRange = errors.New("the time is out of range")
 )
 
 // deleteTime reads ten digits of seconds, or RFC 3339, to nanoseconds. Other numbers are rejected: in another unit
@@ -185,7 +185,7 @@ func (a *API) listDeletes(w http.ResponseWriter, r *http.Request, id string) err
 	var start, end int64
 	if ranged {
 		if startText == "" || endText == "" {
-			return badRequest("start and end must be set both or none")
+			return badRequest("start and end must be set together")
 		}
 		var err error
 		if start, err = deleteTime(startText); err != nil {
@@ -261,7 +261,7 @@ func (a *API) cancelDelete(w http.ResponseWriter, r *http.Request, id string) er
 	if text := q.Get("force"); text != "" {
 		var err error
 		if force, err = strconv.ParseBool(text); err != nil {
-			return badRequest("invalid force: %q is no boolean", truncate.Short(text))
+			return badRequest("invalid force: %q is not a boolean", truncate.Short(text))
 		}
 	}
 	if err := a.deps.Deletes.Cancel(r.Context(), id, request, force); err != nil {

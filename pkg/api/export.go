@@ -19,7 +19,7 @@ const pathExport = "/logstore/api/v1/export"
 
 var errExportShutdown = &statusError{
 	status: http.StatusServiceUnavailable,
-	text:   "the member is shutting down: ask again from the last timestamp",
+	text:   "the member is shutting down: retry from the last timestamp",
 }
 
 // exportOptions say how an export is written.
@@ -45,7 +45,7 @@ func (a *API) export(w http.ResponseWriter, r *http.Request) error {
 	defer cancel(nil)
 	defer context.AfterFunc(a.tails, func() { cancel(errExportShutdown) })()
 	if !opts.mayLackLines && a.whyStrict(r) == "" {
-		ctx = completeness.WithStrictReads(ctx, "to export the lines that are there, use format=jsonl&incomplete=ok")
+		ctx = completeness.WithStrictReads(ctx, "to export the available lines, use format=jsonl&incomplete=ok")
 	}
 
 	out := a.newExportWriter(w, r, &req, opts)
@@ -95,20 +95,20 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 	switch {
 	case skipsBytes(r):
 		// The status is not 416, which wget and curl take to mean that their file is complete already.
-		in.fail(badRequest("an export cannot be resumed at a byte (header Range), since its bytes differ each time: " +
-			"remove the partial file and start again, or use logstore query, which resumes by itself"))
+		in.fail(badRequest("an export cannot be resumed with a Range header, since its bytes differ each time: " +
+			"remove the partial file and start again, or use logstore query, which resumes automatically"))
 	case !isLog:
 		in.fail(badRequest("only log queries can be exported: send a metric query to /loki/api/v1/query_range"))
 	case req.Limit < 0:
 		in.fail(badRequest("limit must not be negative; 0 exports all entries"))
 	case in.duration("interval", 0) != 0:
-		in.fail(badRequest("an export has no interval: use /loki/api/v1/query_range"))
+		in.fail(badRequest("exports do not support the interval parameter: use /loki/api/v1/query_range"))
 	case !opts.text && format != "jsonl":
 		in.fail(badRequest("format must be jsonl or text, not %q", truncate.Short(format)))
 	case incomplete != "" && incomplete != "ok":
 		in.fail(badRequest("incomplete must be ok or absent, not %q", truncate.Short(incomplete)))
 	case opts.text && (incomplete != "" || opts.explain):
-		in.fail(badRequest("text has no place for warnings or an explanation: use format=jsonl"))
+		in.fail(badRequest("format=text cannot include warnings or an explanation: use format=jsonl"))
 	case opts.text && passesHTTP10(r):
 		in.fail(badRequest("over HTTP/1.0, text that is cut short would look complete: use format=jsonl, " +
 			"or HTTP/1.1 (in nginx: proxy_http_version 1.1)"))

@@ -172,10 +172,10 @@ func TestExportRefusesBadRequests(t *testing.T) {
 		"query=vector(1)":           "only log queries",
 		"query=%7B":                 "parse error",
 		"limit=-1":                  "must not be negative",
-		"interval=1s":               "has no interval",
+		"interval=1s":               "exports do not support the interval",
 		"format=csv":                "jsonl or text",
 		"incomplete=yes":            "ok or absent",
-		"format=text&incomplete=ok": "no place for warnings",
+		"format=text&incomplete=ok": "cannot include warnings",
 		"format=text":               "proxy_http_version",
 	} {
 		status, body, _ := download(t, &pagedQuerier{}, false, params, "Via", "1.1 outer, HTTP/1.0 nginx")

@@ -129,7 +129,8 @@ func (x *exportWriter) page(ctx context.Context, page *querier.ExportPage) error
 	x.reached = page.Reached
 	for _, warning := range page.Warnings {
 		if x.opts.text {
-			return &statusError{status: http.StatusServiceUnavailable, text: warning + " (format=jsonl has warnings)"}
+			return &statusError{status: http.StatusServiceUnavailable, text: warning + " (format=jsonl " +
+				"can include warnings)"}
 		}
 		x.raw(`{"warning":`)
 		x.string(warning)

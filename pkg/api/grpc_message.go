@@ -26,8 +26,8 @@ func grpcEncodings(path string) string {
 var (
 	errGRPCCount    = errors.New("the call must have exactly one message")
 	errGRPCEncoding = errors.New("the compression in grpc-encoding is not supported")
-	errGRPCFlag     = errors.New("the compressed flag must be 0, or 1 with a compression in grpc-encoding")
-	errGRPCCut      = errors.New("the call ends within its message")
+	errGRPCFlag     = errors.New("the gRPC compressed flag must be 0, or 1 with a compression in grpc-encoding")
+	errGRPCCut      = errors.New("the gRPC message is truncated")
 )
 
 // grpcMessage reads the message of a unary call. It fails unless the call ends where the message ends.

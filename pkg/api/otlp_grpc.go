@@ -59,7 +59,7 @@ func (a *API) serveGRPC(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", grpcContentType)
 	w.Header().Set("Grpc-Accept-Encoding", grpcEncodings(path))
 	if path == "" {
-		const text = "unknown method: over gRPC, this port takes only OTLP logs and " + grpcLokiPush
+		const text = "unknown method: over gRPC, this port accepts only OTLP logs and " + grpcLokiPush
 		writeGRPCError(w, code.Code_UNIMPLEMENTED, text, 0)
 		return
 	}

@@ -58,7 +58,7 @@ func parseTime(s string) (int64, error) {
 	}
 	t, timeErr := time.Parse(time.RFC3339Nano, s)
 	if timeErr != nil {
-		return 0, fmt.Errorf("%w (a time is nanoseconds or seconds since 1970, or RFC 3339)", err)
+		return 0, fmt.Errorf("%w (expected nanoseconds or seconds since 1970, or RFC 3339)", err)
 	}
 	return inNanos(float64(t.Unix()), int64(t.Nanosecond())), nil
 }
@@ -155,7 +155,7 @@ func checkList(name string, values ...string) error {
 		size += len(value)
 	}
 	if size > syntax.MaxQueryLength {
-		return badRequest("%s has %d bytes, %d are allowed", name, size, syntax.MaxQueryLength)
+		return badRequest("%s has %d bytes, but only %d are allowed", name, size, syntax.MaxQueryLength)
 	}
 	return nil
 }

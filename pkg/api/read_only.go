@@ -26,7 +26,7 @@ func refusalOf(route Route) error {
 	case route.Scope == auth.Write:
 		return errReadOnlyPush
 	}
-	return &statusError{status: http.StatusForbidden, text: readOnlyReason + ": it changes nothing"}
+	return &statusError{status: http.StatusForbidden, text: readOnlyReason + ": changes are not allowed"}
 }
 
 // unlessReadOnly returns the handler of a route, or in a read-only store the handler that refuses the route.

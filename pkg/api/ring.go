@@ -69,18 +69,18 @@ th { background: #eee } tr.ill td { background: #fdd } td.n { text-align: right 
 
 var ringPage = template.Must(template.New("ring").Parse(pageHead + `<p>{{.Name}}. Current time: {{.Now}}</p>
 <p>These are the members with the target all or {{.Role}}. The others are among the <a href="{{.Prefix}}/ring">ingesters</a>, the
-<a href="{{.Prefix}}/scheduler/ring">readers</a> or the <a href="{{.Prefix}}/compactor/ring">backends</a>. What a member that is not ACTIVE owns passes to the others until it is back.</p>
+<a href="{{.Prefix}}/scheduler/ring">readers</a> or the <a href="{{.Prefix}}/compactor/ring">backends</a>. While a member is not ACTIVE, the others take over its share of the ring.</p>
 <form action="" method="POST"><table>
 <thead><tr><th>Instance</th><th>Zone</th><th>State</th><th>Address</th><th>Version</th><th>Registered at</th><th>Last heartbeat</th><th>Tokens</th><th>Ownership</th><th>Actions</th></tr></thead>
 <tbody>{{range .Members}}<tr{{if not .Healthy}} class="ill"{{end}}><td>{{if .HTTPAddress}}<a href="http://{{.HTTPAddress}}/ring">{{.ID}}</a>{{else}}{{.ID}}{{end}}{{if .Self}} (this one){{end}}</td><td>{{.Zone}}</td><td>{{.State}}</td><td>{{.Address}}</td><td>{{.Version}}</td><td>{{.Registered.Format "2006-01-02 15:04:05"}}</td><td>{{.Timestamp.Format "2006-01-02 15:04:05"}}</td><td class="n">{{len .Tokens}}</td><td class="n">{{.Percent}}</td><td>{{if not .Healthy}}<button name="forget" value="{{.ID}}" type="submit">Forget</button>{{end}}</td></tr>
 {{end}}</tbody></table>
 {{with .Missing}}<h2>Missing members</h2>
-<p>Queries go without the lines of these members. That causes a warning if all replicas of a line may be among them.</p>
+<p>Queries cannot read the lines of these members. That causes a warning if all replicas of a line may be among them.</p>
 <table><thead><tr><th>Instance</th><th>State</th><th>Causes warnings</th><th>What to do</th><th>Actions</th></tr></thead>
 <tbody>{{range .}}<tr{{if .Warns}} class="ill"{{end}}><td>{{.ID}}</td><td>{{.State}}</td><td>{{if .Warns}}yes{{else}}no{{end}}</td><td>{{.Remedy}}</td>
 <td>{{if .Forgettable}}<button name="forget" value="{{.ID}}" type="submit">Forget</button>{{end}}</td></tr>
 {{end}}</tbody></table>{{end}}</form>
-<p><a href="{{.Prefix}}/memberlist">Gossip</a>{{with .Gossip}}, cluster label "{{.Label}}"{{range .OtherLabels}}. <b>{{.From}} has another one and is not let in: "{{.Label}}"</b>{{end}}{{end}}</p></body></html>
+<p><a href="{{.Prefix}}/memberlist">Gossip</a>{{with .Gossip}}, cluster label "{{.Label}}"{{range .OtherLabels}}. <b>{{.From}} is rejected because it has a different label: "{{.Label}}"</b>{{end}}{{end}}</p></body></html>
 `))
 
 // ring shows the members with a role, as JSON if the client accepts that.
@@ -127,7 +127,8 @@ func (a *API) forget(w http.ResponseWriter, r *http.Request) error {
 	err := a.deps.Forget(id)
 	switch {
 	case errors.Is(err, ring.ErrAlive):
-		return &statusError{status: http.StatusConflict, text: err.Error() + ": stop it first, it would come back at once"}
+		return &statusError{status: http.StatusConflict, text: err.Error() + ": stop it first, or it " +
+			"will rejoin immediately"}
 	case errors.Is(err, ring.ErrUnknown):
 		text := fmt.Sprintf("cannot forget %.200q: the cluster has no such member; GET /ring lists the names", id)
 		return &statusError{status: http.StatusNotFound, text: text}
@@ -139,13 +140,13 @@ func (a *API) forget(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-var gossipPage = template.Must(template.New("gossip").Parse(pageHead + `<p>Node {{.S.Node}} at {{.S.Address}}, cluster label "{{.S.Label}}" (memberlist.cluster_label){{with .S.BucketLabel}}, kept from before the bucket was renamed; "{{.}}" is let in as well{{end}}, to join: {{range .S.Join}}{{.}} {{end}}. Health score {{.S.HealthScore}} (0 is healthy), {{.S.Queued}} messages to send.</p>
-{{range .S.OtherLabels}}<p class="ill">{{.From}} gossips with the cluster label "{{.Label}}" and is not let in, last at {{.Last.Format "2006-01-02 15:04:05"}}. If it is a member of this
-cluster, set memberlist.cluster_label to the same on all members.</p>
+var gossipPage = template.Must(template.New("gossip").Parse(pageHead + `<p>Node {{.S.Node}} at {{.S.Address}}, cluster label "{{.S.Label}}" (memberlist.cluster_label){{with .S.BucketLabel}}, kept from before the bucket was renamed; "{{.}}" is also accepted{{end}}, to join: {{range .S.Join}}{{.}} {{end}}. Health score {{.S.HealthScore}} (0 is healthy), {{.S.Queued}} messages to send.</p>
+{{range .S.OtherLabels}}<p class="ill">{{.From}} gossips with the cluster label "{{.Label}}" and is rejected, last at {{.Last.Format "2006-01-02 15:04:05"}}. If it is a member of this
+cluster, set memberlist.cluster_label to the same value on all members.</p>
 {{end}}<h2>Nodes</h2><table><thead><tr><th>Name</th><th>Address</th><th>Member</th><th>Alive</th></tr></thead>
 <tbody>{{range .S.Nodes}}<tr{{if not .Alive}} class="ill"{{end}}><td>{{.Name}}</td><td>{{.Address}}</td><td>{{.Member}}</td><td>{{if .Alive}}yes{{else}}no, since {{.Since}}{{end}}</td></tr>
 {{end}}</tbody></table>
-<h2>What is known of members</h2><table><thead><tr><th>Member</th><th>State</th><th>Changed</th><th>Heartbeat (its clock)</th><th>Heard (own clock)</th><th>Version</th><th>Tokens</th></tr></thead>
+<h2>Known members</h2><table><thead><tr><th>Member</th><th>State</th><th>Changed</th><th>Heartbeat (its clock)</th><th>Heard (own clock)</th><th>Version</th><th>Tokens</th></tr></thead>
 <tbody>{{range .S.Entries}}<tr><td>{{.ID}}</td><td>{{.State}}</td><td>{{.Version}}</td><td>{{.Beat}}</td><td>{{.Heard}}</td><td>{{.Build}}</td><td class="n">{{.Tokens}}</td></tr>
 {{end}}</tbody></table>
 <h2>Counters</h2><table>{{range $name, $n := .S.Counters}}<tr><td>{{$name}}</td><td class="n">{{$n}}</td></tr>

@@ -39,7 +39,7 @@ func (a *API) saveQuery(w http.ResponseWriter, r *http.Request, id string) error
 		if tooLarge := new(http.MaxBytesError); errors.As(err, &tooLarge) {
 			return badRequest("%s: the query is larger than logstore.saved_queries.max_size", savedqueries.ErrLimit)
 		}
-		return badRequest(`%s: want JSON such as {"name":"…","query":"…"}: %s`,
+		return badRequest(`%s: expected JSON such as {"name":"…","query":"…"}: %s`,
 			savedqueries.ErrInvalid, truncate.Short(err.Error()))
 	}
 	q.SavedAt, q.SavedBy = a.deps.Now().UTC().Truncate(time.Second), ""
@@ -53,7 +53,7 @@ func (a *API) saveQuery(w http.ResponseWriter, r *http.Request, id string) error
 func (a *API) deleteSavedQuery(w http.ResponseWriter, r *http.Request, id string) error {
 	name := r.URL.Query().Get("name")
 	if name == "" {
-		return badRequest("the parameter name must say which saved query to delete")
+		return badRequest(`the "name" parameter is required: it specifies the saved query to delete`)
 	}
 	return answerSavedQuery(w, a.deps.SavedQueries.Delete(r.Context(), id, name))
 }

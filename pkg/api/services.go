@@ -30,7 +30,7 @@ func (a *API) serviceOverview(w http.ResponseWriter, r *http.Request) error {
 	case step <= 0 || step%time.Millisecond != 0 || length/step > maxServiceSteps || step/2 > max(length, time.Second):
 		return badRequest("invalid step: expected whole milliseconds that give 1 to %d steps", maxServiceSteps)
 	case only != "" && only != "counts" && only != "latency":
-		return badRequest("invalid parameter only: expected counts or latency")
+		return badRequest(`invalid parameter "only": expected counts or latency`)
 	}
 
 	span := model.Covering(start, end-1, step)

@@ -25,7 +25,7 @@ func (a *API) whyStrict(r *http.Request) string {
 	case strings.Contains(tagsOf(r), acceptsIncomplete):
 		return ""
 	case strings.HasPrefix(agent, "loki-logcli/"):
-		return "logcli shows no warnings; to get the lines that are there, add --query-tags=" + acceptsIncomplete
+		return "logcli shows no warnings; to get the available lines, add --query-tags=" + acceptsIncomplete
 	case strings.HasPrefix(agent, "loki-canary/"):
 		return "loki-canary shows no warnings"
 	case r.Header.Get("FromAlert") == "true", r.Header.Get("X-Rule-Uid") != "":
@@ -34,7 +34,7 @@ func (a *API) whyStrict(r *http.Request) string {
 	case isGrafanaBefore(agent, 9, 0):
 		// Version 9.0 began to run Loki's queries in its backend, whose parser keeps the warnings. Before that, the
 		// browser read the response through Grafana's proxy, which sends "Grafana/VERSION".
-		return "Grafana before version 9 shows no warnings; to get the lines that are there, " + grafanaAccepts
+		return "Grafana before version 9 shows no warnings; to get the available lines, " + grafanaAccepts
 	}
 	return ""
 }

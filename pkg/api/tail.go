@@ -38,7 +38,7 @@ func (a *API) tail(legacy bool) handlerFunc {
 			return err
 		}
 		if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
-			return badRequest("Bad Request: a tail is a websocket, the request lacks the header Upgrade")
+			return badRequest("Bad Request: tail requires a websocket connection, but the Upgrade header is missing")
 		}
 		var flags []string
 		if !legacy {

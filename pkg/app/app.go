@@ -446,7 +446,7 @@ func (a *App) Run(ctx context.Context) error {
 }
 
 // errRequested is the cause if the process stops without a signal.
-var errRequested = errors.New("a request, or a part that failed")
+var errRequested = errors.New("a shutdown request or a failed component")
 
 // delayShutdown keeps serving for shutdown_delay, so that load balancers see /ready fail.
 func (a *App) delayShutdown(ctx context.Context) {

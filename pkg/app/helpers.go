@@ -41,7 +41,7 @@ func taskCall[T, R any](name string, timeout time.Duration) cluster.Call[fencedT
 func serveTasks[T, R any](a *App, call cluster.Call[fencedTask[T], R], run func(context.Context, *T) (R, error)) {
 	call.Serve(a.rpcServer, func(ctx context.Context, t fencedTask[T]) (result R, _ error) {
 		if t.Task == nil {
-			return result, errors.New("the call has no task")
+			return result, errors.New("the request from the compactor contains no task")
 		}
 		// The leader may reach the bucket when this member does not.
 		ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)

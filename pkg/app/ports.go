@@ -15,10 +15,10 @@ func (a *App) tryPorts() error {
 	}
 	switch err := a.set.TryPorts(context.Background()); {
 	case errors.Is(err, syscall.EADDRINUSE) && a.readOnly():
-		return fmt.Errorf("%w: beside Loki, choose another port, such as -server.http-listen-port=3101", err)
+		return fmt.Errorf("%w: to run alongside Loki, choose another port, such as -server.http-listen-port=3101", err)
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%w: if Loki runs here with this configuration, stop it or add -read-only; "+
-			"with only another port, both would write to the same files", err)
+		return fmt.Errorf("%w: if Loki runs here with this configuration, stop it or add -read-only; if you only "+
+			"change the port, both would write to the same files", err)
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w: a port below 1024 needs the capability CAP_NET_BIND_SERVICE", err)
 	default:

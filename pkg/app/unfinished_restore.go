@@ -12,7 +12,8 @@ func (a *App) checkRestore(ctx context.Context) {
 	// Other parts report a bucket that cannot be read.
 	record, _ := (&fsck.Bucket{Index: index}).Restored(ctx)
 	if record != nil && !record.HasEnded() {
-		a.logger.Warn("restore is unfinished, lines are missing; repeat logstore restore before the store takes lines",
+		a.logger.Warn("restore is unfinished, lines are missing; repeat logstore restore before the store "+
+			"receives new lines",
 			"snapshot", record.Snapshot)
 	}
 }

@@ -49,7 +49,7 @@ func (w *writable) check() error {
 			dir = whole
 		}
 		if err := server.MayWrite(dir); err != nil {
-			w.err = fmt.Errorf("cannot write to %s: %w: the user of the process must own it", dir, err)
+			w.err = fmt.Errorf("cannot write to %s: %w: it must be owned by the user that runs logstore", dir, err)
 			break
 		}
 	}

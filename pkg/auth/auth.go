@@ -26,7 +26,7 @@ var (
 	// ErrBadCredentials is returned for credentials of no user.
 	ErrBadCredentials = errors.New("the credentials are not valid")
 	// ErrBusy is returned when too many passwords wait to be checked.
-	ErrBusy = errors.New("too many passwords are being checked")
+	ErrBusy = errors.New("too many passwords are being checked at once; try again later")
 	// ErrScope is wrapped by the error if the user lacks the scope.
 	ErrScope = errors.New("the credentials do not allow this")
 	// ErrTenant is wrapped by the error for a tenant that is not the user's.

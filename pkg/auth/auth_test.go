@@ -276,8 +276,8 @@ func TestBadUsers(t *testing.T) {
 	require.Error(t, err)
 	require.NotContains(t, err.Error(), "SECRET")
 	for _, want := range []string{
-		"must not have a colon", "password_hash is no bcrypt hash", `"x/y" is no tenant ID`, `"root" is not read`, "the name is missing",
-		"token_hashes[0] is not sha256", `"gate" is not CN=`, `"CN=" is not`, `default_tenant "u"`, `user "none": it has no password_hash`, "tenants is missing",
+		"must not contain a colon", "password_hash must be a bcrypt hash", `"x/y" is not a valid tenant ID`, `"root" is not read`, "the name is missing",
+		"token_hashes[0] is not sha256", `"gate" is not CN=`, `"CN=" is not`, `default_tenant "u"`, `user "none": no way to sign in: it has no password_hash`, "tenants is missing",
 		`user "dear": password_hash`,
 	} {
 		require.ErrorContains(t, err, want)
@@ -288,7 +288,7 @@ func TestBadUsers(t *testing.T) {
 		{Name: "b", TokenHashes: []string{token}, Certificates: []string{"CN=x"}, Tenants: []string{"t"}},
 		{Name: "a", TokenHashes: []string{HashToken([]byte(NewToken()))}, Tenants: []string{"t"}},
 	}})
-	for _, want := range []string{`user "b" has a token of user "a"`, `certificate "CN=x" of user "a"`, `user "a" is listed twice`} {
+	for _, want := range []string{`user "b" has the same token as user "a"`, `certificate "CN=x" as user "a"`, `user "a" is listed twice`} {
 		require.ErrorContains(t, err, want)
 	}
 	require.ErrorContains(t, Check(File{}), "no users")

@@ -76,13 +76,13 @@ func (d *credentialIndex) index(u *User) error {
 		sum, _ := hashOfToken(h)
 		k := d.keyedHash(sum[:])
 		if other := d.tokens[k]; other != nil {
-			errs = append(errs, fmt.Errorf("user %q has a token of user %q", u.Name, other.Name))
+			errs = append(errs, fmt.Errorf("user %q has the same token as user %q", u.Name, other.Name))
 		}
 		d.tokens[k] = u
 	}
 	for _, name := range u.Certificates {
 		if other := d.certs[name]; other != nil {
-			errs = append(errs, fmt.Errorf("user %q has the certificate %q of user %q", u.Name, name, other.Name))
+			errs = append(errs, fmt.Errorf("user %q has the same certificate %q as user %q", u.Name, name, other.Name))
 		}
 		d.certs[name] = u
 	}

@@ -26,9 +26,9 @@ func HashPassword(password []byte, cost int) (string, error) {
 	case len(password) == 0:
 		return "", errors.New("the password is empty")
 	case len(password) > maxPassword:
-		return "", errors.New("the password is longer than 72 bytes, and bcrypt reads no more")
+		return "", errors.New("the password is longer than 72 bytes, the maximum for bcrypt")
 	case cost < bcrypt.MinCost || cost > maxCost:
-		return "", errors.New("the cost must be from 4 to 14")
+		return "", errors.New("the bcrypt cost must be from 4 to 14")
 	}
 	hash, err := bcrypt.GenerateFromPassword(password, cost)
 	return string(hash), err

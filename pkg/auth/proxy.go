@@ -55,7 +55,8 @@ func newTrustedProxy(file File) (*trustedProxy, error) {
 	}
 	if file.Proxy == nil {
 		if len(p.entries) > 0 {
-			return nil, fmt.Errorf("user %q: proxy_users and proxy_groups need the block proxy", p.entries[0].Name)
+			return nil, fmt.Errorf("user %q: proxy_users and proxy_groups require a proxy block in the users file",
+				p.entries[0].Name)
 		}
 		return nil, nil
 	}
@@ -86,7 +87,7 @@ func (p *trustedProxy) parseTrust() (errs []error) {
 	}
 
 	if p.TokenHashes != nil && len(p.TokenHashes) == 0 {
-		errs = append(errs, errors.New("proxy.token_hashes is empty: list a hash, or leave the key out"))
+		errs = append(errs, errors.New("proxy.token_hashes is empty: list a hash, or omit the key"))
 	}
 	for i, hash := range p.TokenHashes {
 		sum, ok := hashOfToken(hash)
@@ -116,7 +117,8 @@ func isIdentityHeader(name string) bool {
 
 func (p *trustedProxy) checkEntries() (errs []error) {
 	if len(p.entries) == 0 {
-		errs = append(errs, errors.New("proxy: nobody could sign in: give a user proxy_users or proxy_groups"))
+		errs = append(errs, errors.New("proxy: nobody could sign in: set proxy_users or proxy_groups for at "+
+			"least one user"))
 	}
 	for _, u := range p.entries {
 		if len(u.ProxyGroups) > 0 && p.GroupsHeader == "" {
@@ -143,13 +145,13 @@ func (p *trustedProxy) verify(r *http.Request) error {
 	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // No network contains an invalid address.
 	addr := peer.Addr().Unmap().WithZone("")
 	if !slices.ContainsFunc(p.peers, func(network netip.Prefix) bool { return network.Contains(addr) }) {
-		return fmt.Errorf("%w: %s counts only from the addresses in proxy.peers", ErrBadCredentials, p.UserHeader)
+		return fmt.Errorf("%w: %s is only accepted from the addresses in proxy.peers", ErrBadCredentials, p.UserHeader)
 	}
 
 	sum := sha256.Sum256([]byte(r.Header.Get(proxyTokenHeader)))
 	matches := func(want tokenHash) bool { return subtle.ConstantTimeCompare(sum[:], want[:]) == 1 }
 	if len(p.tokens) > 0 && !slices.ContainsFunc(p.tokens, matches) {
-		return fmt.Errorf("%w: %s counts only with a valid %s", ErrBadCredentials, p.UserHeader, proxyTokenHeader)
+		return fmt.Errorf("%w: %s is only accepted with a valid %s", ErrBadCredentials, p.UserHeader, proxyTokenHeader)
 	}
 	return nil
 }

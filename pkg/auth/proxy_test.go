@@ -105,19 +105,19 @@ func TestProxyHeaders(t *testing.T) {
 
 func TestInvalidProxy(t *testing.T) {
 	for want, change := range map[string]func(*File){
-		"need the block proxy":      func(f *File) { f.Proxy = nil },
-		"proxy.peers is missing":    func(f *File) { f.Proxy.Peers = nil },
-		"not an IP address":         func(f *File) { f.Proxy.Peers = []string{"localhost"} },
-		"anybody could sign in":     func(f *File) { f.Proxy.Peers = []string{"::/0"} },
-		"token_hashes[0]":           func(f *File) { f.Proxy.TokenHashes = []string{"plain"} },
-		`user_header ""`:            func(f *File) { f.Proxy.UserHeader = "" },
-		`user_header "cookie"`:      func(f *File) { f.Proxy.UserHeader = "cookie" },
-		`groups_header "My Groups"`: func(f *File) { f.Proxy.GroupsHeader = "My Groups" },
-		`groups_header "User"`:      func(f *File) { f.Proxy.GroupsHeader = "User" },
-		"needs proxy.groups_header": func(f *File) { f.Proxy.GroupsHeader = "" },
-		"nobody could sign in":      func(f *File) { f.Users = f.Users[2:] },
-		`invalid group ""`:          func(f *File) { f.Users[0].ProxyGroups = []string{""} },
-		`invalid group "cn=a,o=b"`:  func(f *File) { f.Users[0].ProxyGroups = []string{"cn=a,o=b"} },
+		"require a proxy block in the users file": func(f *File) { f.Proxy = nil },
+		"proxy.peers is missing":                  func(f *File) { f.Proxy.Peers = nil },
+		"not an IP address":                       func(f *File) { f.Proxy.Peers = []string{"localhost"} },
+		"anybody could sign in":                   func(f *File) { f.Proxy.Peers = []string{"::/0"} },
+		"token_hashes[0]":                         func(f *File) { f.Proxy.TokenHashes = []string{"plain"} },
+		`user_header ""`:                          func(f *File) { f.Proxy.UserHeader = "" },
+		`user_header "cookie"`:                    func(f *File) { f.Proxy.UserHeader = "cookie" },
+		`groups_header "My Groups"`:               func(f *File) { f.Proxy.GroupsHeader = "My Groups" },
+		`groups_header "User"`:                    func(f *File) { f.Proxy.GroupsHeader = "User" },
+		"needs proxy.groups_header":               func(f *File) { f.Proxy.GroupsHeader = "" },
+		"nobody could sign in":                    func(f *File) { f.Users = f.Users[2:] },
+		`invalid group ""`:                        func(f *File) { f.Users[0].ProxyGroups = []string{""} },
+		`invalid group "cn=a,o=b"`:                func(f *File) { f.Users[0].ProxyGroups = []string{"cn=a,o=b"} },
 	} {
 		file := proxyFile()
 		change(file)

@@ -14,7 +14,7 @@ import (
 
 // ErrRevoked is wrapped by the cause with which the context of Watch ends. The cause also wraps the reason:
 // ErrBadCredentials, ErrScope or ErrTenant.
-var ErrRevoked = errors.New("the users were changed while the request ran")
+var ErrRevoked = errors.New("the users file changed while the request was running")
 
 // session is an active request.
 type session struct {

@@ -141,21 +141,24 @@ func (u *User) validate() error {
 	case u.Name == "":
 		fail("the name is missing")
 	case strings.ContainsAny(u.Name, ":\x00"):
-		fail("the name must not have a colon")
+		fail("the name must not contain a colon")
 	}
 	if u.PasswordHash == "" && len(u.TokenHashes) == 0 && len(u.Certificates) == 0 && !u.matchesPeople() {
-		fail("it has no password_hash, token_hashes or certificates, and no proxy_users or proxy_groups")
+		fail("no way to sign in: it has no password_hash, token_hashes or certificates, and no " +
+			"proxy_users or proxy_groups")
 	}
 	if h := u.PasswordHash; h != "" {
 		if _, ok := hashOfToken(h); !ok {
 			if cost, err := bcrypt.Cost([]byte(h)); err != nil || cost > maxCost {
-				fail("password_hash is no bcrypt hash with a cost up to %d, and not sha256: with 64 hexadecimal digits: logstore auth hash makes one", maxCost)
+				fail("password_hash must be a bcrypt hash with a cost of at most %d, or sha256: followed by 64 "+
+					"hexadecimal digits; create one with logstore auth hash", maxCost)
 			}
 		}
 	}
 	for i, h := range u.TokenHashes {
 		if _, ok := hashOfToken(h); !ok {
-			fail("token_hashes[%d] is not sha256: with 64 hexadecimal digits: logstore auth token makes one", i)
+			fail("token_hashes[%d] is not sha256: followed by 64 hexadecimal digits; create one with "+
+				"logstore auth token", i)
 		}
 	}
 	for _, c := range u.Certificates {
@@ -164,7 +167,7 @@ func (u *User) validate() error {
 		}
 	}
 	if u.Scopes != nil && len(u.Scopes) == 0 {
-		fail("scopes is empty: name what it may do, or leave the key out for read, write and manage")
+		fail("scopes is empty: list the user's scopes, or omit the key to grant read, write and manage")
 	}
 	for _, s := range u.Scopes {
 		if !slices.Contains([]Scope{Read, Write, Manage, Metrics, Admin}, s) {
@@ -179,9 +182,10 @@ func (u *User) validateSelectors() error {
 	case u.Selectors == nil:
 		return nil
 	case len(u.Selectors) == 0:
-		return errors.New(`selectors is empty: write a list such as ['{env="dev"}'], or leave the key out for all streams`)
+		return errors.New(`selectors is empty: write a list such as ['{env="dev"}'], or omit the key to ` +
+			"allow all streams")
 	case u.May(Metrics):
-		return errors.New("selectors cannot restrict the scopes admin and metrics: give these to another user")
+		return errors.New("selectors cannot restrict the admin and metrics scopes: give those scopes to another user")
 	}
 	if _, err := labelpolicy.New(u.Selectors); err != nil {
 		return fmt.Errorf("selectors: %w", err)
@@ -200,16 +204,16 @@ func (u *User) validateTenants() error {
 	var errs []error
 	for _, id := range u.Tenants {
 		if id != allTenants && !tenant.Valid(id) {
-			errs = append(errs, fmt.Errorf("tenants: %q is no tenant ID", id))
+			errs = append(errs, fmt.Errorf("tenants: %q is not a valid tenant ID", id))
 		}
 	}
 	if len(u.Tenants) == 0 && (u.May(Read) || u.May(Write) || u.May(Manage)) {
-		errs = append(errs, errors.New("tenants is missing: name those that it may use, or * for all"))
+		errs = append(errs, errors.New("tenants is missing: list the tenants that the user may access, or * for all"))
 	}
 	if d := u.DefaultTenant; d != "" {
 		ids, err := tenant.IDs(tenant.Inject(context.Background(), d))
 		if err != nil || !u.Allowed(d) && !slices.ContainsFunc(ids, u.Allowed) {
-			errs = append(errs, fmt.Errorf("default_tenant %q is not among its tenants", d))
+			errs = append(errs, fmt.Errorf("default_tenant %q is not among the user's tenants", d))
 		}
 	}
 	return errors.Join(errs...)

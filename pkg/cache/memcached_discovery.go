@@ -16,7 +16,7 @@ const defaultMemcachedPort = 11211
 // Validate reports the first impossible setting.
 func (c MemcachedConfig) Validate() error {
 	if c.Addresses != "" && c.Host != "" {
-		return errors.New("memcached: both addresses and host are set, one of them is to name the servers")
+		return errors.New("memcached: both addresses and host are set; use only one of them")
 	}
 	if c.Enabled() && len(c.names()) == 0 {
 		return errors.New("memcached: no address in addresses")

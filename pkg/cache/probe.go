@@ -32,7 +32,7 @@ func Probe(ctx context.Context, cfg RedisConfig, key string, step func(command s
 		{"GET", func(ctx context.Context, client redis.UniversalClient) error {
 			got, err := client.Get(ctx, key).Bytes()
 			if err == nil && !bytes.Equal(got, value) {
-				err = errors.New("it is not what was written")
+				err = errors.New("the data read back differs from what was written")
 			}
 			return err
 		}},

@@ -57,7 +57,7 @@ func (c RedisConfig) Validate() error {
 		return nil
 	}
 	if c.PoolSize < 0 || c.PoolSize > maxPoolSize {
-		return fmt.Errorf("a pool_size of %d is not allowed, only 0 to %d", c.PoolSize, maxPoolSize)
+		return fmt.Errorf("pool_size %d is not allowed, expected a value from 0 to %d", c.PoolSize, maxPoolSize)
 	}
 	_, err := c.options()
 	return err

@@ -62,7 +62,7 @@ func (c Call[Q, A]) Serve(s *rpc.Server, fn func(ctx context.Context, question Q
 	s.Handle(c.Name, func(ctx context.Context, req []byte) ([]byte, error) {
 		question, err := c.Question.Decode(req)
 		if err != nil {
-			return nil, fmt.Errorf("cannot read the question %s of a member: %w", c.Name, err)
+			return nil, fmt.Errorf("cannot decode the %s request from a member: %w", c.Name, err)
 		}
 		answer, err := fn(ctx, question)
 		if err != nil {
@@ -90,7 +90,7 @@ func (c Call[Q, A]) AskEach(ctx context.Context, m *Members, members []ring.Memb
 	answers := make([]Answer[A], len(members))
 	req, err := c.Question.Encode(question)
 	if err != nil {
-		err = fmt.Errorf("cannot ask %s: %w", c.Name, err)
+		err = fmt.Errorf("cannot send the %s request: %w", c.Name, err)
 	}
 	index := make(map[string]int, len(members))
 	for i, other := range members {
@@ -111,7 +111,7 @@ func (c Call[Q, A]) AskEach(ctx context.Context, m *Members, members []ring.Memb
 func (c Call[Q, A]) To(ctx context.Context, m *Members, other ring.Member, question Q) (answer A, err error) {
 	req, err := c.Question.Encode(question)
 	if err != nil {
-		return answer, fmt.Errorf("cannot ask %s: %w", c.Name, err)
+		return answer, fmt.Errorf("cannot send the %s request: %w", c.Name, err)
 	}
 	return c.one(ctx, m, other, req)
 }
@@ -128,7 +128,7 @@ func (c Call[Q, A]) one(ctx context.Context, m *Members, other ring.Member, req 
 		return answer, err
 	}
 	if answer, err = c.Answer.Decode(b); err != nil {
-		return answer, fmt.Errorf("cannot read the answer of %s to %s: %w", other.ID, c.Name, err)
+		return answer, fmt.Errorf("cannot decode the response of %s to the %s request: %w", other.ID, c.Name, err)
 	}
 	return answer, nil
 }
@@ -138,7 +138,7 @@ func (c Call[Q, A]) one(ctx context.Context, m *Members, other ring.Member, req 
 func (c Call[Q, A]) First(ctx context.Context, m *Members, members iter.Seq[ring.Member], question Q) Answer[A] {
 	req, err := c.Question.Encode(question)
 	if err != nil {
-		return Answer[A]{Err: fmt.Errorf("cannot ask %s: %w", c.Name, err)}
+		return Answer[A]{Err: fmt.Errorf("cannot send the %s request: %w", c.Name, err)}
 	}
 	last := Answer[A]{Err: fmt.Errorf("%w: there is no other member", writeapi.ErrUnavailable)}
 	for other := range members {

@@ -82,13 +82,14 @@ func (c *Config) Validate() error {
 	case c.Interval <= 0:
 		return fmt.Errorf("compactor.compaction_interval %s must be above zero", c.Interval)
 	case c.RetentionInterval < 0 || c.ShortenAfter < 0 || c.DeleteDelay < 0 || c.TableTimeout < 0 || c.MergeAfter < 0 || c.MaxChunkSpan < 0:
-		return errors.New("the periods of block compactor must not be negative")
+		return errors.New("durations in the compactor block must not be negative")
 	case c.DeleteWorkers < 1 || c.Parallelism < 1 || c.UploadParallelism < 1 || c.DeleteBatch < 1:
 		return errors.New("compactor.retention_delete_worker_count, max_compaction_parallelism, upload_parallelism and delete_batch_size must be at least 1")
 	case c.NewestTables < 0 || c.SkipNewest < 0:
 		return errors.New("compactor.tables_to_compact and skip_latest_n_tables must not be negative")
 	case c.Grace < 0 || c.Staleness < 0 || c.LockTTL < time.Second:
-		return errors.New("the compactor's grace and staleness must not be negative, its lock must hold a second")
+		return errors.New("the compactor's grace and staleness periods must not be negative, and its lock must last " +
+			"at least a second")
 	case c.MaxBytes < 0 || c.MaxDiskPercent < 0 || c.MaxDiskPercent > 100:
 		return errors.New("logstore.retention.max_bytes must not be negative, max_disk_percent must be from 0 to 100")
 	case c.ChunkTarget < 1 || c.BlockSize < 1 || !c.ChunkEncoding.Valid():

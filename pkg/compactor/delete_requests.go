@@ -69,7 +69,7 @@ func (d *deleteState) readDue(ctx context.Context, term *leader.Term) ([]*delete
 	}
 	// The home of the requests may fall into doubt, or leave it, while they are read. So both ends are checked.
 	if err := d.requests.Unsettled(); err != nil {
-		return nil, fmt.Errorf("no delete request is carried out: %w", err)
+		return nil, fmt.Errorf("delete requests cannot be processed: %w", err)
 	}
 	if err := d.restoreRewrites(ctx, term); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (d *deleteState) readDue(ctx context.Context, term *leader.Term) ([]*delete
 		return nil, err
 	}
 	if err := d.requests.Unsettled(); err != nil {
-		return nil, fmt.Errorf("no delete request is carried out: %w", err)
+		return nil, fmt.Errorf("delete requests cannot be processed: %w", err)
 	}
 	batch := d.cfg.DeleteBatch
 	if batch > 0 {

@@ -62,7 +62,8 @@ func (r *diskRoom) measure(ctx context.Context, policies []retention.Policy, now
 		return nil, err
 	}
 	if dirs := skipped.Dirs(); len(dirs) > 0 && !slices.Equal(dirs, r.unmeasured) {
-		r.logger.Warn("directories unreadable, the size limit leaves them out", "count", len(dirs), "first", dirs[0])
+		r.logger.Warn("directories unreadable, not counted towards the size limit",
+			"count", len(dirs), "first", dirs[0])
 		r.unmeasured = dirs
 	}
 	r.metrics.storeBytes.Set(float64(usage.Bytes()))
@@ -70,7 +71,7 @@ func (r *diskRoom) measure(ctx context.Context, policies []retention.Policy, now
 	disks, err := r.disks()
 	// max_bytes needs the disks only to see whether pushes are in danger.
 	if err != nil && slices.ContainsFunc(policies, func(p retention.Policy) bool { return p.MaxDiskPercent > 0 }) {
-		return nil, fmt.Errorf("cannot see how full the disk is: %w", err)
+		return nil, fmt.Errorf("cannot determine disk usage: %w", err)
 	}
 	r.meter.Measure(usage, disks, now, r.cfg.ShortenAfter)
 	return usage, nil
@@ -99,7 +100,7 @@ func (r *diskRoom) logSize(v *verdict) {
 		r.logger.Warn("store exceeds its size limit, deleting the oldest days", "bytes", v.usage.Bytes(),
 			"before", dayText(schema.Day(cutoff)))
 	case v.usage.Exceeds(r.cfg.bounds()) && latestSizeCutoff(r.periods, v.outlook.Decision) == retention.Never:
-		r.logger.Warn("store exceeds its size limit, nothing is deleted: other files or today's logs take the room",
+		r.logger.Warn("store exceeds its size limit, nothing is deleted: other files or today's logs use the space",
 			"bytes", v.usage.Bytes())
 	}
 }

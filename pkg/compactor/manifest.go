@@ -147,7 +147,7 @@ func readManifests(ctx context.Context, b objstore.Bucket, tables ...string) (ma
 			if err = json.Unmarshal(body, m); err != nil {
 				err = fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 			} else if m.Table == "" || m.Created == 0 {
-				err = fmt.Errorf("%w: it names no table or no time", objstore.ErrDamaged)
+				err = fmt.Errorf("%w: the table or the time is missing", objstore.ErrDamaged)
 			}
 		}
 		if err != nil {
@@ -219,7 +219,8 @@ func Superseded(ctx context.Context, b objstore.Bucket, tables ...string) (map[s
 	}
 	for _, m := range ms {
 		if isDamaged(m.unread) {
-			return nil, fmt.Errorf("cannot tell which index files of table %s count: start the store, and its next compaction repairs that: %w", m.Table, m.unread)
+			return nil, fmt.Errorf("cannot tell which index files of table %s are current (start the store, and its "+
+				"next compaction will repair this): %w", m.Table, m.unread)
 		}
 		if m.unread != nil {
 			return nil, m.unread

@@ -150,7 +150,7 @@ func (q *mergeQueue) delegate(ctx context.Context, helper MergeHelper, job *merg
 	}
 	for _, key := range result.Marks {
 		if o, _ := marks.Parse(q.o.bucket, key); o.Kind != marks.New {
-			err = fmt.Errorf("%q is no key of the marks of new chunks", key)
+			err = fmt.Errorf("%q is not a valid key for the marks of new chunks", key)
 		}
 	}
 	if err != nil {

@@ -68,7 +68,7 @@ func (c *clusterClaims) exchange(ctx context.Context, own retention.Policy, now 
 			return otherClaims{err: err}
 		}
 		if err != nil && ctx.Err() == nil {
-			c.logger.Warn("retention not published, other clusters on this bucket would ignore it", "err", err)
+			c.logger.Warn("retention not published, so other clusters on this bucket would ignore it", "err", err)
 		}
 		for _, claim := range found {
 			same := func(o *retention.Claim) bool { return o.Key == claim.Key && o.Policy.Equal(claim.Policy) }

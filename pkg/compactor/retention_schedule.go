@@ -42,7 +42,7 @@ func parseRetention(body []byte) (retentionObject, error) {
 		return retentionObject{}, fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 	}
 	if o.Version != retentionVersion {
-		return retentionObject{}, fmt.Errorf("%w: its version is %d, not %d",
+		return retentionObject{}, fmt.Errorf("%w: its version is %d, expected %d",
 			objstore.ErrDamaged, o.Version, retentionVersion)
 	}
 	if len(o.Current) == 0 {
@@ -195,7 +195,7 @@ func (r *retentionState) saveSchedule(ctx context.Context, term *leader.Term) er
 		return err
 	}
 	if err := b.Put(ctx, retentionKey, body); err != nil {
-		return fmt.Errorf("cannot note which retention is in force: %w", err)
+		return fmt.Errorf("cannot record which retention is in force: %w", err)
 	}
 	s.body, s.unsaved = body, false
 	return announced.Remove(ctx)

@@ -90,10 +90,12 @@ func (c *Config) authWarnings(warn func(format string, args ...any), gossip bool
 		return
 	}
 	if gossip && !s.GRPCTLSConfig.VerifiesClients() && a.ClusterSecret == "" {
-		warn("logstore.auth guards HTTP alone: whoever reaches the gRPC port %d can read and write all tenants. Set logstore.auth.cluster_secret, or "+
-			"server.grpc_tls_config with client_auth_type RequireAndVerifyClientCert", s.GRPCListenPort)
+		warn("logstore.auth protects only HTTP: anyone who can reach the gRPC port %d can read and write all "+
+			"tenants. Set logstore.auth.cluster_secret, or server.grpc_tls_config "+
+			"with client_auth_type RequireAndVerifyClientCert", s.GRPCListenPort)
 	}
 	if !s.HTTPTLSConfig.Enabled() {
-		warn("logstore.auth without server.http_tls_config: passwords and tokens can be read on the network unless a proxy before the store has TLS")
+		warn("logstore.auth without server.http_tls_config: passwords and tokens can be read on the network unless a " +
+			"proxy in front of the store terminates TLS")
 	}
 }

@@ -42,7 +42,7 @@ func Convert(file string, text []byte, expand bool, env LookupEnv, now time.Time
 	}
 	c := &converter{reports: map[string]KeyReport{}, notes: map[string][]string{}}
 	if doc.Kind == 0 || len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {
-		return nil, fmt.Errorf("%s holds no mapping of keys", file)
+		return nil, fmt.Errorf("%s does not contain a YAML mapping", file)
 	}
 	c.root = newDecoder(file).resolve(doc.Content[0], 0) // a copy without aliases: a change must affect one place only
 	e := explain(file, seen)
@@ -129,7 +129,7 @@ func (c *converter) keep(v *yaml.Node, path string, line int) bool {
 func (c *converter) repair(v *yaml.Node, path string, line int, why string) bool {
 	switch {
 	case strings.HasPrefix(why, "unknown key"):
-		c.change(line, path, "removed", "No release of Loki has it there ("+why+").")
+		c.change(line, path, "removed", "No release of Loki accepts the key in this position ("+why+").")
 		return false
 	case strings.HasSuffix(path, "kvstore.store") && !strings.HasPrefix(path, "query_scheduler."):
 		if child(child(c.root, "memberlist"), "join_members") != nil {
@@ -137,7 +137,8 @@ func (c *converter) repair(v *yaml.Node, path string, line int, why string) bool
 			v.Value, v.Tag, v.Style = RingMemberlist, "!!str", 0
 			return true
 		}
-		c.change(line, path, "removed", "Members find each other by gossip: for several, name them in memberlist.join_members.")
+		c.change(line, path, "removed",
+			"Members find each other by gossip. To run a cluster, list them in memberlist.join_members.")
 		return false
 	case path == "target", strings.HasSuffix(path, "_shipper.mode"), strings.HasSuffix(path, "delete_request_store_db_type"),
 		strings.HasPrefix(path, "ingester.kafka_ingestion."), strings.HasPrefix(path, "query_scheduler."):

@@ -171,7 +171,7 @@ func TestConvertSaysWhatIsLeft(t *testing.T) {
 	_, err := Convert("f", []byte("a: [b\n"), false, nil, convertDay)
 	require.ErrorContains(t, err, "f:")
 	_, err = Convert("f", []byte("- a\n"), false, nil, convertDay)
-	require.ErrorContains(t, err, "no mapping")
+	require.ErrorContains(t, err, "does not contain a YAML mapping")
 }
 
 func TestExplainShowsNoSecret(t *testing.T) {

@@ -29,15 +29,15 @@ func (c *converter) move(from, to string, now *leaf, was leaf) {
 	case value == nil:
 		return
 	case c.find(to) != nil:
-		c.change(k.Line, from, "removed", "It is an old name of "+to+", which is there, too.")
+		c.change(k.Line, from, "removed", "It is an old name of "+to+", which is also set.")
 		return
 	case now != nil && *now == defaultLeaves()[to]:
-		c.change(k.Line, from, "removed", "It is an old name of "+to+", and says what holds without it.")
+		c.change(k.Line, from, "removed", "It is an old name of "+to+", and has the default value.")
 		return
 	case now != nil && now.raw != was.raw:
 		value.Value, value.Tag, value.Style = now.raw, "", 0
 	}
-	why := "Later releases of Loki have it there."
+	why := "Later releases of Loki expect the key there."
 	if strings.HasPrefix(to, ownBlock+".") {
 		why = "That is its documented name."
 	}

@@ -76,7 +76,7 @@ func (d *decoder) fail(n *yaml.Node, path, format string, args ...any) {
 func (d *decoder) resolve(n *yaml.Node, depth int) *yaml.Node {
 	if d.nodes++; d.nodes >= maxNodes || depth == maxDepth {
 		if d.nodes <= maxNodes {
-			d.fail(n, "", "the document is too large or too deep once its aliases are followed")
+			d.fail(n, "", "the document is too large or too deeply nested after expanding its aliases")
 		}
 		d.nodes = maxNodes // nothing more is read
 		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"}
@@ -106,7 +106,7 @@ func (d *decoder) resolve(n *yaml.Node, depth int) *yaml.Node {
 	}
 	for _, m := range merged {
 		if m.Kind != yaml.MappingNode {
-			d.fail(m, "", "<< merges mappings, not %s", describe(m, blocks.Field{Secret: true}))
+			d.fail(m, "", "<< can only merge mappings, not %s", describe(m, blocks.Field{Secret: true}))
 		}
 		for i := 0; i+1 < len(m.Content); i += 2 {
 			if name := m.Content[i].Value; !there[name] {
@@ -125,7 +125,7 @@ func (d *decoder) block(n *yaml.Node, v reflect.Value, path string, known *key) 
 	}
 	if n.Kind != yaml.MappingNode {
 		// The value in place of a block may be a secret whose key is missing.
-		d.fail(n, path, "%s is not allowed here, only a mapping of keys", describe(n, blocks.Field{Secret: true}))
+		d.fail(n, path, "%s is not allowed here, expected a mapping of keys", describe(n, blocks.Field{Secret: true}))
 		return
 	}
 	d.set[path] = d.at(n)
@@ -151,7 +151,7 @@ func (d *decoder) pairs(n *yaml.Node, path string, do func(name string, key, val
 		if k.Kind != yaml.ScalarNode {
 			d.fail(k, path, "a key must be a plain word")
 		} else if first := seen[k.Value]; first != nil {
-			d.fail(k, joinPath(path, k.Value), "duplicate key, first in line %d", first.Line)
+			d.fail(k, joinPath(path, k.Value), "duplicate key, first defined in line %d", first.Line)
 		} else {
 			seen[k.Value] = k
 			do(k.Value, k, n.Content[i+1])
@@ -180,7 +180,7 @@ func (d *decoder) value(n *yaml.Node, v reflect.Value, f blocks.Field, path stri
 	case t.Kind() == reflect.Slice:
 		d.list(n, v, f, path, known)
 	case n.Kind != yaml.ScalarNode:
-		d.fail(n, path, "%s is not allowed, only %s", describe(n, f), blocks.Allowed(v, f))
+		d.fail(n, path, "%s is not allowed, expected %s", describe(n, f), blocks.Allowed(v, f))
 	default:
 		d.scalar(n, v, f, path)
 	}
@@ -195,7 +195,7 @@ func (d *decoder) scalar(n *yaml.Node, v reflect.Value, f blocks.Field, path str
 	// Set a copy: an invalid value keeps the default, so that validation reports no further error.
 	c := reflect.New(v.Type()).Elem()
 	if err := blocks.Set(c, f, n.Value); err != nil {
-		d.fail(n, path, "%s is not allowed, only %s", describe(n, f), err)
+		d.fail(n, path, "%s is not allowed, expected %s", describe(n, f), err)
 		return
 	}
 	v.Set(c)
@@ -203,7 +203,7 @@ func (d *decoder) scalar(n *yaml.Node, v reflect.Value, f blocks.Field, path str
 
 func (d *decoder) mapping(n *yaml.Node, v reflect.Value, f blocks.Field, path string) {
 	if n.Kind != yaml.MappingNode {
-		d.fail(n, path, "%s is not allowed, only a mapping", describe(n, f))
+		d.fail(n, path, "%s is not allowed, expected a mapping", describe(n, f))
 		return
 	}
 	d.set[path], d.leaves[path] = d.at(n), true
@@ -231,7 +231,7 @@ func (d *decoder) list(n *yaml.Node, v reflect.Value, f blocks.Field, path strin
 		return
 	}
 	if n.Kind != yaml.SequenceNode {
-		d.fail(n, path, "%s is not allowed, only a list", describe(n, f))
+		d.fail(n, path, "%s is not allowed, expected a list", describe(n, f))
 		return
 	}
 	items := reflect.MakeSlice(v.Type(), 0, len(n.Content))

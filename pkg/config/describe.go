@@ -139,7 +139,7 @@ func whyNoEffect(path string) string {
 			}
 		}
 	}
-	return "It is accepted and not needed here."
+	return "Accepted, but not needed by logstore."
 }
 
 // lokiRow has the releases of Loki with a key, and its defaults there.

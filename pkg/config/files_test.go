@@ -272,5 +272,5 @@ func TestRedisClusterHasOneDatabase(t *testing.T) {
 	require.Len(t, setup.Warnings, 1)
 	require.Contains(t, setup.Warnings[0], "chunk_cache_config.redis.db is 3")
 	_, err = loadText(t, "chunk_store_config: {chunk_cache_config: {memcached_client: {addresses: 'a:1', host: b}}}")
-	require.ErrorContains(t, err, "one of them is to name the servers")
+	require.ErrorContains(t, err, "use either host or addresses")
 }

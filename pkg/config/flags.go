@@ -157,7 +157,7 @@ func (cl *commandLine) apply(c *Config, d *decoder) {
 			if f.Secret {
 				shown = "this value"
 			}
-			err = fmt.Errorf("%s is not allowed, only %w", shown, err)
+			err = fmt.Errorf("%s is not allowed, expected %w", shown, err)
 		}
 		d.errs = append(d.errs, &Error{At: at, Path: value.def.key, Message: err.Error()})
 	}

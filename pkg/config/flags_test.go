@@ -45,15 +45,16 @@ func TestBadCommandLines(t *testing.T) {
 		_, err := Load(args, noEnv)
 		require.EqualError(t, err, want)
 	}
-	f(`flag -target: target: the target "querier" is not supported, only all, read, write and backend: `+
-		`write replaces distributors and ingesters, read queriers and frontends, backend compactor and ruler`, "-target=read,querier")
+	f(`flag -target: target: the target "querier" is not supported; use all, read, write or backend `+
+		`(write replaces distributors and ingesters, read replaces queriers and frontends, `+
+		`backend replaces the compactor and ruler)`, "-target=read,querier")
 	f("unknown flag -server.http-listen-prot, did you mean -server.http-listen-port?", "-server.http-listen-prot=1")
 	f("unknown flag -zzzzzzzzzz, see -help", "-zzzzzzzzzz")
 	f(`unexpected argument "extra": only flags are allowed, see -help`, "-log.level=info", "extra")
-	f(`flag -server.http-listen-port: server.http_listen_port: "x" is not allowed, only an integer`, "-server.http-listen-port=x")
-	f(`flag -log.level: server.log_level: "loud" is not allowed, only one of debug, info, warn, error`, "-log.level=loud")
-	f(`flag -server.http-listen-port: server.http_listen_port: 99999 is not allowed, only 0 to 65535`, "-server.http-listen-port=99999")
-	f("flag -ring.store: ingester.lifecycler.ring.kvstore.store: a ring in \"etcd\" is not supported, only memberlist (several members) "+
+	f(`flag -server.http-listen-port: server.http_listen_port: "x" is not allowed, expected an integer`, "-server.http-listen-port=x")
+	f(`flag -log.level: server.log_level: "loud" is not allowed, expected one of debug, info, warn, error`, "-log.level=loud")
+	f(`flag -server.http-listen-port: server.http_listen_port: 99999 is not allowed, expected a value from 0 to 65535`, "-server.http-listen-port=99999")
+	f("flag -ring.store: ingester.lifecycler.ring.kvstore.store: a ring in \"etcd\" is not supported; use memberlist (several members) "+
 		"or inmemory (one member)", "-ring.store=etcd")
 	_, err := Load([]string{"-config.file"}, noEnv)
 	require.ErrorContains(t, err, "flag needs an argument: -config.file")

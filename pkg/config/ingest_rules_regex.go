@@ -54,10 +54,11 @@ func (r writtenRegex) doubt(file []byte) string {
 	case r.isFolded(file):
 		return "YAML has joined the lines of the expression with spaces: write it on one line"
 	case r.isBlock() && yamlSyntax.MatchString(r.text):
-		return "in a block, quotes, comments and outer spaces are a part of the expression: " +
-			"write it after the key, in single quotes"
+		return "in a YAML block scalar, quotes, comments and outer spaces become part of the expression: write it " +
+			"after the key, in single quotes"
 	case delimited.MatchString(r.text):
-		return "the backticks or slashes around the expression are a part of it: remove them, or escape the first one"
+		return "the backticks or slashes around the expression would be matched literally: remove them, or escape " +
+			"the first one"
 	case doubledClass.MatchString(r.text):
 		return `a doubled backslash, as in \\S+, matches a backslash: in single quotes, write \S+`
 	}

@@ -39,9 +39,9 @@ func TestWrittenExpressions(t *testing.T) {
 		"|\n    a=(.+)|\n    b=(.+)":  "line feed",
 		">-\n    a=(.+)|\n    b=(.+)": "joined the lines",
 		"'a=(.+)|\n    b=(.+)'":       "joined the lines",
-		"|\n    'pw=(.+)'":            "in a block",
-		"|-\n    pw=(.+) # why":       "in a block",
-		"|\n    pw=(.+) ":             "in a block",
+		"|\n    'pw=(.+)'":            "in a YAML block",
+		"|-\n    pw=(.+) # why":       "in a YAML block",
+		"|\n    pw=(.+) ":             "in a YAML block",
 		`/pw=(.+)/i`:                  "slashes",
 		`'pw=(\\S+)'`:                 "doubled backslash",
 	} {

@@ -39,7 +39,7 @@ func doubtAboutRule(rule limits.StreamRetention, all []limits.StreamRetention) s
 	matchers, _ := syntax.ParseMatchers(rule.Selector) // An invalid selector is an error, and has no matchers.
 	for _, m := range matchers {
 		if slices.Contains(notStreamLabels, m.Name) {
-			return fmt.Sprintf("cannot tell lines apart by %s, which is no stream label: retention applies to whole "+
+			return fmt.Sprintf("cannot select lines by %s, which is not a stream label: retention applies to whole "+
 				"streams. Let the shipper send the value as a label, and select that label", m.Name)
 		}
 		contradicts := func(other *labels.Matcher) bool { return other.Name == m.Name && !other.Matches(m.Value) }
@@ -54,7 +54,7 @@ func doubtAboutRule(rule limits.StreamRetention, all []limits.StreamRetention) s
 		return wins && other.Selector == rule.Selector
 	}
 	if slices.ContainsFunc(all, beats) {
-		return "never applies: another entry with this selector has a greater priority, or a shorter period"
+		return "never applies: another entry with this selector has a higher priority, or a shorter period"
 	}
 	return ""
 }
@@ -71,7 +71,7 @@ func (c *Config) OverrideWarnings(tenants map[string]limits.Limits) (warnings []
 		case !c.AuthEnabled && name != tenant.Default:
 			doubt = "matches no tenant: while auth_enabled is false, all logs belong to the tenant " + tenant.Default
 		case !tenant.Valid(name) || strings.Contains(name, "*"):
-			doubt = "matches no tenant: an override needs the exact name of one tenant, and takes no list or pattern"
+			doubt = "matches no tenant: an override needs the exact name of one tenant, not a list or pattern"
 		case ownRetention && !c.Compactor.RetentionEnabled:
 			doubt = "sets a retention, which deletes nothing while compactor.retention_enabled is false"
 		}

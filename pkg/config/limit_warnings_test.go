@@ -13,9 +13,9 @@ import (
 func TestRetentionWarnings(t *testing.T) {
 	for selector, want := range map[string]string{
 		`{app="a", env=~"dev|test"}`:         "",
-		`{detected_level="error"}`:           "no stream label",
-		`{app="a", detected_level!="error"}`: "no stream label",
-		`{trace_id=~".+"}`:                   "no stream label",
+		`{detected_level="error"}`:           "not a stream label",
+		`{app="a", detected_level!="error"}`: "not a stream label",
+		`{trace_id=~".+"}`:                   "not a stream label",
 		`{app="a", app="b"}`:                 "contradict",
 		`{app="shadowed"}`:                   "never applies",
 	} {

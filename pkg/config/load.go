@@ -110,7 +110,8 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 		s.Warnings = append(s.Warnings, d.trailing.Error()+": the rest of the file is ignored")
 	}
 	if d.empty && s.File != "" {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("the configuration file %s is empty: the defaults hold, and the data is in %s", s.File, c.Common.PathPrefix))
+		s.Warnings = append(s.Warnings, fmt.Sprintf("the configuration file %s is empty: using the defaults, with "+
+			"data in %s", s.File, c.Common.PathPrefix))
 	}
 	return d, nil
 }
@@ -155,7 +156,7 @@ func (d *decoder) documents(text []byte, v reflect.Value, known *key) {
 	}
 	switch err := reader.Decode(&second); {
 	case err == nil:
-		d.fail(&second, "", "a second document begins here, only one is allowed")
+		d.fail(&second, "", "a second YAML document begins here, only one is allowed")
 	case !errors.Is(err, io.EOF):
 		// This is no error, because stores that run with such a file must keep starting.
 		d.trailing = d.syntaxError(text, err)

@@ -66,9 +66,9 @@ func (o ObjectStore) ChunkDelimiter() string {
 	return ""
 }
 
-var errStoreUnsupported = errors.New("not supported, only s3 (also called aws), gcs, azure, filesystem and the names of " +
-	"storage_config.named_stores. Most such stores speak the protocol of S3, too (Alibaba OSS, Tencent COS, Baidu BOS, OpenStack Swift): write their S3 " +
-	"end point into storage_config.aws, and object_store: s3")
+var errStoreUnsupported = errors.New("not supported; use s3 (also called aws), gcs, azure, filesystem or a name from " +
+	"storage_config.named_stores. Most other stores have an S3-compatible API (Alibaba OSS, Tencent COS, Baidu BOS, " +
+	"OpenStack Swift): set their S3 endpoint in storage_config.aws, and use object_store: s3")
 
 // kindOf returns the kind of store with one of Loki's names, or "".
 func kindOf(name string) string {
@@ -135,10 +135,10 @@ func (s *Storage) resolve(name string, thanos bool) (ObjectStore, error) {
 	switch {
 	case kind == "":
 		if meant := meantKind(name); meant != "" {
-			return ObjectStore{}, fmt.Errorf("there is no object store %q: write %s", name, meant)
+			return ObjectStore{}, fmt.Errorf("unknown object store %q: use %s", name, meant)
 		}
 		if near := nearest(name, []string{"s3", "aws", "gcs", "azure", "filesystem"}); near != "" && !slices.Contains(unsupportedStores, name) {
-			return ObjectStore{}, fmt.Errorf("there is no object store %q, did you mean %s?", name, near)
+			return ObjectStore{}, fmt.Errorf("unknown object store %q, did you mean %s?", name, near)
 		}
 		return ObjectStore{}, fmt.Errorf("the object store %q is %w", name, errStoreUnsupported)
 	case thanos:
@@ -236,7 +236,7 @@ func (c *Config) RulesDirectories() []ObjectStore {
 
 func (c *Config) rulerStore(thanos bool) (store ObjectStore, writable bool, err error) {
 	unsupported := func(name string) error {
-		return fmt.Errorf("the rule store %q is not supported, only s3, gcs, azure, filesystem, local", name)
+		return fmt.Errorf("the rule store %q is not supported; use s3, gcs, azure, filesystem or local", name)
 	}
 	if thanos {
 		b := &c.RulerStorage

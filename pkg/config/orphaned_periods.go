@@ -35,13 +35,14 @@ func (c *Config) orphanedPeriods() string {
 	first, last := slices.MinFunc(left, time.Time.Compare), slices.MaxFunc(left, time.Time.Compare)
 
 	// Only the other store knows whether it has a copy, and loading a configuration opens no store.
-	warning := fmt.Sprintf("the directory %s has logs from %s to %s, and schema_config looks for those days "+
-		"elsewhere. Unless logstore migrate has copied them, run it, or add a period with object_store: filesystem "+
-		"for these days", dir, first.Format(time.DateOnly), last.Format(time.DateOnly))
+	warning := fmt.Sprintf("the directory %s has logs from %s to %s, but schema_config looks for those days "+
+		"elsewhere. Copy them with logstore migrate if you have not yet done so, or add a period with object_store: "+
+		"filesystem for these days", dir, first.Format(time.DateOnly), last.Format(time.DateOnly))
 	if !c.storesIn(dir) {
 		// The running store may still keep its delete requests there. A start with this configuration copies them.
-		warning += ". Retention and deletion no longer reach it. After a verified copy, restart all members with " +
-			"this configuration, check that logstore delete list is complete, and only then move the directory away"
+		warning += ". Retention and deletion no longer apply to that directory. After a verified copy, restart all " +
+			"members with this configuration, check that logstore delete list is complete, and only then move " +
+			"the directory away"
 	}
 	return warning
 }

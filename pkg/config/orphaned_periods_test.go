@@ -71,7 +71,7 @@ func TestWarningsAfterMoveToBucket(t *testing.T) {
 			setup, err := Load([]string{"-config.file=" + file}, noEnv)
 			require.NoError(t, err)
 			warnings := strings.Join(setup.Warnings, "\n")
-			require.Contains(t, warnings, "Unless logstore migrate has copied them")
+			require.Contains(t, warnings, "Copy them with logstore migrate if you have not yet done so")
 			require.Equal(t, tc.dispensable, strings.Contains(warnings, "move the directory away"), warnings)
 			require.Equal(t, tc.unshared, strings.Contains(warnings, "show deleted lines"), warnings)
 		})

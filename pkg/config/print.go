@@ -28,7 +28,7 @@ func (c *Config) WriteYAML(w io.Writer, mode string) error {
 	case ModeDiff:
 		base = reflect.ValueOf(*defaults)
 	default:
-		return fmt.Errorf("unknown mode %s, only defaults and diff", quote(mode))
+		return fmt.Errorf("unknown mode %s: use defaults or diff", quote(mode))
 	}
 	return writeIndented(w, blocks.Values(reflect.ValueOf(*c), base))
 }

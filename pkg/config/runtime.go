@@ -294,7 +294,8 @@ func noteGivenLimits(l *limits.Limits, prefix string, set map[string]position) {
 func mainFile(file string, errs Errors) error {
 	for _, f := range blocks.Fields(reflect.TypeFor[Config]()) {
 		if i := slices.IndexFunc(errs, func(e *Error) bool { return e.Path == f.Name }); i >= 0 {
-			return &Error{At: errs[i].At, Path: f.Name, Message: "this is a key of the main configuration file: a runtime file has the limits of single tenants, below overrides"}
+			return &Error{At: errs[i].At, Path: f.Name, Message: "this key belongs in the main configuration file: a " +
+				"runtime file contains per-tenant limits, under overrides"}
 		}
 	}
 	return nil

@@ -53,12 +53,12 @@ func TestBadOverrides(t *testing.T) {
 	}
 	f("overrides: {a: {max_line_sise: 1}}", "o.yaml:1:17: overrides.a.max_line_sise: unknown key, did you mean max_line_size?")
 	f("overrides: {a: {max_line_size: x}}",
-		`o.yaml:1:32: overrides.a.max_line_size: "x" is not allowed, only a size such as 4MB, 256KB or a number of bytes`)
+		`o.yaml:1:32: overrides.a.max_line_size: "x" is not allowed, expected a size such as 4MB, 256KB or a number of bytes`)
 	f("overrides: {a: {retention_period: 1h}}", "o.yaml:1:35: overrides.a.retention_period: 1h0m0s is less than 24h (0 keeps everything)")
 	f("override: {}", "o.yaml:1:1: override: unknown key, did you mean overrides?")
 	f("# the wrong file\nruntime_config: {file: o.yaml}\nserver: {}\nlimits_config: {}",
-		"o.yaml:3:1: server: this is a key of the main configuration file: a runtime file has the limits of single tenants, below overrides")
-	f("overrides: {a: {}, a: {}}", "o.yaml:1:20: overrides.a: duplicate key, first in line 1")
+		"o.yaml:3:1: server: this key belongs in the main configuration file: a runtime file contains per-tenant limits, under overrides")
+	f("overrides: {a: {}, a: {}}", "o.yaml:1:20: overrides.a: duplicate key, first defined in line 1")
 }
 
 func newRuntime(t *testing.T, period time.Duration, files ...string) (*Runtime, *limits.Overrides, *lockedLog) {

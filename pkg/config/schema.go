@@ -75,7 +75,8 @@ func (s Schema) validate(c *Config, add addError) {
 			continue
 		}
 		if prev := s.Configs[i-1]; !p.From.After(prev.From) {
-			add(path+".from", "%s is not after %s of the period before; periods stand in the order of their days",
+			add(path+".from",
+				"%s is not after %s, the start of the previous period; list periods in chronological order",
 				p.From.Format(time.DateOnly), prev.From.Format(time.DateOnly))
 		}
 	}
@@ -91,8 +92,9 @@ func (p Period) validate(path string, c *Config, add addError) {
 		}
 	}
 	if p.Store == "boltdb" {
-		add(path+".store", "the index of Loki 1 cannot be read: write store: boltdb-shipper, with index: {prefix: %s, period: 24h}, and a directory that holds no "+
-			"logs of Loki 1; or let a Loki 2 write a period with boltdb-shipper for as long as the old logs are wanted", cmp.Or(p.Index.Prefix, indexPrefix))
+		add(path+".store", "the index of Loki 1 cannot be read: write store: boltdb-shipper, with index: {prefix: "+
+			"%s, period: 24h}, and a directory that holds no logs of Loki 1. To keep the old logs, run Loki 2 with a "+
+			"new boltdb-shipper period until you no longer need them", cmp.Or(p.Index.Prefix, indexPrefix))
 		return
 	}
 	if p.Store != "" && p.Store != StoreBoltDBShipper && p.Store != StoreTSDB {
@@ -100,11 +102,12 @@ func (p Period) validate(path string, c *Config, add addError) {
 		if kind := meantKind(p.Store); kind != "" && kindOf(p.ObjectStore) != kind {
 			objects = ", and object_store: " + kind
 		}
-		add(path+".store", "the index store %q is not supported, only %s and %s: write store: %s%s, where there are no logs yet. "+
-			"Logs of the old store have to be copied by a Loki that knows it", p.Store, StoreBoltDBShipper, StoreTSDB, StoreTSDB, objects)
+		add(path+".store", "the index store %q is not supported, only %s and %s: write store: %s%s for days that "+
+			"have no logs yet. Existing logs must be copied with a Loki version that supports the old store",
+			p.Store, StoreBoltDBShipper, StoreTSDB, StoreTSDB, objects)
 	}
 	if p.Index.Period != day && (p.Store == StoreBoltDBShipper || p.Store == StoreTSDB) {
-		add(path+".index.period", "%s needs 24h, not %s", p.Store, blocks.FormatDuration(p.Index.Period))
+		add(path+".index.period", "%s requires 24h, not %s", p.Store, blocks.FormatDuration(p.Index.Period))
 	}
 	if p.ObjectStore != "" {
 		if _, err := c.ObjectStore(p.ObjectStore); err != nil {
@@ -115,7 +118,7 @@ func (p Period) validate(path string, c *Config, add addError) {
 		add(path+".row_shards", "%d is not allowed, %s needs at least 1", p.RowShards, p.Schema)
 	}
 	if strings.Contains(p.Index.Prefix, "/") {
-		add(path+".index.prefix", "%q holds a slash; path_prefix is for directories", p.Index.Prefix)
+		add(path+".index.prefix", "%q contains a slash; use path_prefix for directories", p.Index.Prefix)
 	}
 }
 
@@ -144,7 +147,8 @@ func (c *Config) missingSchema(add addError) {
 	period := func(from time.Time, store string) string {
 		return fmt.Sprintf("{from: %s, store: %s, object_store: %s, schema: v13, index: {prefix: %s, period: 24h}}", from.Format(time.DateOnly), StoreBoltDBShipper, store, indexPrefix)
 	}
-	add("schema_config", "it is missing, so that the logs would go to the directory %s and not to the object store. Write schema_config: {configs: [%s]}; or, if the directory "+
-		"holds logs already, schema_config: {configs: [%s, %s]}, which keeps them readable", st.Filesystem.Directory, period(today.AddDate(0, 0, -7), name),
+	add("schema_config", "it is missing, so the logs would go to the directory %s and not to the object store. Write "+
+		"schema_config: {configs: [%s]}; or, if the directory holds logs already, schema_config: {configs: [%s, "+
+		"%s]}, which keeps them readable", st.Filesystem.Directory, period(today.AddDate(0, 0, -7), name),
 		period(c.Schema.Configs[0].From, "filesystem"), period(today.AddDate(0, 0, 1), name))
 }

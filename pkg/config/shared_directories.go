@@ -6,9 +6,9 @@ import "slices"
 const (
 	// CureForLogs applies to the state that is kept with the logs.
 	CureForLogs = "The logs need a shared directory, too. Note each member's delete requests and saved queries, " +
-		"mount one directory with all logs on all members, and repeat what is missing before users query again"
+		"mount one directory with all logs on all members, and recreate any that are missing before users query again"
 	// CureForRules also applies to the state of alerts.
-	CureForRules = "Name a bucket in ruler.storage, and restart the members"
+	CureForRules = "Configure a bucket in ruler.storage, and restart the members"
 )
 
 // CureForDeletes says what an operator does if the members do not share the directory of the delete requests.
@@ -23,8 +23,8 @@ func (c *Config) CureForDeletes() string {
 	if c.isDirectory(c.Compactor.SharedStore) {
 		keys += " and compactor.shared_store"
 	}
-	return "Remove " + keys + ", change nothing else, and restart one member at a time with its disk: " +
-		"each copies its requests to the store of the logs"
+	return "Remove " + keys + ", change nothing else, and restart one member at a time with its disk: each copies " +
+		"its requests to the object store that holds the logs"
 }
 
 func (c *Config) newestStore() string { return c.Schema.Configs[len(c.Schema.Configs)-1].ObjectStore }

@@ -22,7 +22,7 @@ func TestDirectoryWarnings(t *testing.T) {
 		{all + "compactor: {shared_store: filesystem}", "Remove .* and compactor.shared_store"},
 		{all + "storage_config: {tsdb_shipper: {shared_store: filesystem}}", "all members must share it"},
 		{onlyLogs, "^$"},
-		{onlyLogs + "ruler: {enable_api: true}", "Name a bucket in ruler.storage"},
+		{onlyLogs + "ruler: {enable_api: true}", "Configure a bucket in ruler.storage"},
 		{onlyLogs + "ruler: {enable_api: false}", "^$"},
 	} {
 		require.NoError(t, os.WriteFile("loki.yaml", []byte(cluster+c.settings), 0o600))

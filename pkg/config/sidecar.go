@@ -37,7 +37,8 @@ func (d *decoder) mergeSidecar(c *Config) {
 			d.errs.Add(&Error{
 				At:   d.set[oldPath],
 				Path: oldPath,
-				Message: fmt.Sprintf("this is the old name of %s, which has another value at %s: remove one of them",
+				Message: fmt.Sprintf("this is the old name of %s, which is set to a different value at %s: remove "+
+					"one of them",
 					newPath, d.set[newPath]),
 			})
 		}

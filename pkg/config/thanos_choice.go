@@ -61,7 +61,7 @@ func (d deriver) chooseBlocks() (warnings []string) {
 	}
 	if name := st.thanosBucket(); name != "" && !d.isSet("schema_config") && c.keepsDefaultDirectory() {
 		note(false, fmt.Sprintf("storage_config.object_store has no effect: schema_config is missing, so logs go to "+
-			"the directory %s, which has some already. To use the bucket, write schema_config with a period of "+
+			"the directory %s, which already contains logs. To use the bucket, write schema_config with a period of "+
 			"object_store: filesystem, and one of object_store: %s that begins tomorrow",
 			st.Filesystem.Directory, name))
 	}
@@ -122,8 +122,8 @@ func bothNamed(former, named ObjectStore) string {
 	if sameDirectory(former, named) {
 		return ""
 	}
-	return fmt.Sprintf("%s has no effect: %s names a store, too, and is used, as in Loki 3 but not in Loki 4. "+
-		"Set %s to say which block is meant", named.Block, former.Block, useThanosKey)
+	return fmt.Sprintf("%s has no effect: %s also configures a store and takes precedence, as in Loki 3 but not in "+
+		"Loki 4. Set %s to choose between the blocks", named.Block, former.Block, useThanosKey)
 }
 
 func keptDirectory(former, named ObjectStore, what string) string {

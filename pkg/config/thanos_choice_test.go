@@ -102,11 +102,11 @@ func TestBlocksOfLogs(t *testing.T) {
 			text: "storage_config: {object_store: {storage_prefix: p, filesystem: {dir: data/chunks}}}",
 		},
 		"two directories": {
-			period: fs, logs: "old", warning: "storage_config.filesystem names a store, too",
+			period: fs, logs: "old", warning: "storage_config.filesystem also configures a store",
 			text: "storage_config: {filesystem: {directory: old}, object_store: {filesystem: {dir: named}}}",
 		},
 		"two buckets": {
-			period: "s3", logs: "old", warning: "storage_config.aws names a store, too",
+			period: "s3", logs: "old", warning: "storage_config.aws also configures a store",
 			text: "storage_config: {aws: {bucketnames: old}, object_store: {s3: {bucket_name: b}}}",
 		},
 		"keys without values": {
@@ -123,7 +123,7 @@ func TestBlocksOfLogs(t *testing.T) {
 			logs: "/o", warning: "has logs, and stays in use",
 		},
 		"object_prefix in the named directory": {
-			period: fs, logs: "/o", warning: "storage_config.filesystem names a store, too",
+			period: fs, logs: "/o", warning: "storage_config.filesystem also configures a store",
 			text: "storage_config: {object_prefix: o, object_store: {filesystem: {dir: data/chunks}}}",
 		},
 		"common bucket and own prefix": {
@@ -173,7 +173,7 @@ func TestBlocksOfRules(t *testing.T) {
 		},
 		"two stores": {
 			text:  inBucket + "\nruler: {storage: {type: local, local: {directory: old}}}",
-			rules: "old", warning: "ruler.storage.local names a store, too",
+			rules: "old", warning: "ruler.storage.local also configures a store",
 		},
 		"empty legacy block": {text: inBucket + "\nruler: {storage: {local: {}}}", rules: "r"},
 		"unsupported":        {text: "ruler_storage: {backend: swift}", warning: "ruler_storage has no effect"},

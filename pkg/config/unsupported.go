@@ -22,7 +22,7 @@ func unsupported(path, value string) error {
 		return refuseRing(value)
 	case strings.HasSuffix(path, "_shipper.mode"):
 		if value != "" && value != "RW" && value != modeReadOnly {
-			return fmt.Errorf("the mode %q is not supported, only RW (read and write) and RO (read-only)", value)
+			return fmt.Errorf("the mode %q is not supported; use RW (read and write) or RO (read-only)", value)
 		}
 	case strings.HasSuffix(path, "delete_request_store_db_type"):
 		if value == "sqlite" {
@@ -43,8 +43,9 @@ func unsupported(path, value string) error {
 		}
 	case slices.Contains(unsupportedCommonStores, path):
 		if value != "" {
-			return errors.New("this object store is not supported in common.storage, only s3, gcs, azure and filesystem: the rules and chunks in it " +
-				"would not be found. If it speaks the protocol of S3, too, as most do, write its S3 end point into common.storage.s3")
+			return errors.New("this object store is not supported in common.storage, only s3, gcs, azure and " +
+				"filesystem: the rules and chunks in it would not be found. If it has an S3-compatible API, set its " +
+				"S3 endpoint in common.storage.s3")
 		}
 	case path == "storage_config.boltdb_shipper.shared_store", path == "storage_config.tsdb_shipper.shared_store",
 		path == "compactor.shared_store", path == "compactor.delete_request_store":
@@ -72,6 +73,6 @@ func refuseRing(value string) error {
 	case "", RingInMemory, RingMemberlist:
 		return nil
 	}
-	return fmt.Errorf("a ring in %q is not supported, only %s (several members) or %s (one member)",
+	return fmt.Errorf("a ring in %q is not supported; use %s (several members) or %s (one member)",
 		value, RingMemberlist, RingInMemory)
 }

@@ -18,12 +18,12 @@ Usage:
   logstore -config.file=loki.yaml -verify-config
 
 Each key of the file that has an effect has a flag. Flags take precedence over the file. Lists are
-separated by commas, durations look like 30s, 5m, 1h30m, 7d, sizes like 256KB, 4MB (1024 bytes are a KB).
+separated by commas, durations look like 30s, 5m, 1h30m, 7d, sizes like 256KB, 4MB (1KB is 1024 bytes).
 Only the file can set schema_config, retention_stream, otlp_config and other lists of blocks.
 
 Command:
   -config.file               Configuration file, or several separated by commas: the first that exists is read.
-  -config.expand-env         Replace ${VAR} and ${VAR:default} in the file by environment variables.
+  -config.expand-env         Replace ${VAR} and ${VAR:default} in the file with environment variables.
   -verify-config             Check the configuration and exit.
   -print-config-stderr       Print the effective configuration to stderr, without secrets.
   -list-targets              List the values of -target.

@@ -21,7 +21,7 @@ func (c *Config) validate(add addError) {
 	blocks.OutOfRange(reflect.ValueOf(c).Elem(), func(path, text, rule string) {
 		// validateLimits reports those of the limits.
 		if !strings.HasPrefix(path, "limits_config.") && path != "ingester.query_store_max_look_back_period" {
-			add(path, "%s is not allowed, %s", text, cmp.Or(rule, "it is negative"))
+			add(path, "%s is not allowed, %s", text, cmp.Or(rule, "it must not be negative"))
 		}
 	})
 	c.validateServer(add)
@@ -33,17 +33,18 @@ func (c *Config) validate(add addError) {
 	c.validateLimits(add)
 	for path, cache := range c.allCaches() {
 		if r := cache.Redis; r.MasterName != "" && r.Endpoint == "" {
-			add(path+".redis.endpoint", "it is missing while master_name is set")
+			add(path+".redis.endpoint", "required when master_name is set")
 		}
 		if cache.Redis.Endpoint != "" && cache.MemcachedClient.Enabled() {
-			add(path+".memcached_client", "there is Redis already; a cache is in one of the two")
+			add(path+".memcached_client", "Redis is also configured for this cache; use either Redis or memcached")
 		}
 		if m := cache.MemcachedClient; m.Addresses != "" && m.Host != "" {
-			add(path+".memcached_client.host", "addresses is set, too; one of them is to name the servers")
+			add(path+".memcached_client.host", "addresses is also set; use either host or addresses")
 		}
 	}
 	if c.RuntimeConfig.Period <= 0 && c.RuntimeConfig.File != "" {
-		add("runtime_config.period", "%s is not allowed, only a duration above 0", blocks.FormatDuration(c.RuntimeConfig.Period))
+		add("runtime_config.period", "%s is not allowed, expected a duration above 0",
+			blocks.FormatDuration(c.RuntimeConfig.Period))
 	}
 }
 
@@ -54,23 +55,23 @@ func (c *Config) validateServer(add addError) {
 		}
 		switch verifies := strings.Contains(t.ClientAuthType, "Verify"); {
 		case verifies && t.ClientCA == "" && t.ClientCAFile == "":
-			add(path+".client_auth_type", "%s needs the authorities of clients (client_ca_file)", t.ClientAuthType)
+			add(path+".client_auth_type", "%s requires a CA for client certificates (client_ca_file)", t.ClientAuthType)
 		case (t.ClientAuthType == "" || t.ClientAuthType == "NoClientCert") && (t.ClientCA != "" || t.ClientCAFile != ""):
 			add(path+".client_ca_file", "it has no effect without a client_auth_type such as RequireAndVerifyClientCert")
 		}
 	}
 	if p := c.Server.HTTPPathPrefix; p != "" && (!strings.HasPrefix(p, "/") || strings.ContainsAny(p, "{}?# ")) {
-		add("server.http_path_prefix", "%q is not allowed, only a path that begins with a slash", p)
+		add("server.http_path_prefix", "%q is not allowed, expected a path that begins with a slash", p)
 	}
 }
 
 func (c *Config) validateIngester(add addError) {
 	i := &c.Ingester
 	if i.WAL.Enabled && i.WAL.Dir == "" {
-		add("ingester.wal.dir", "it is empty while the WAL is enabled")
+		add("ingester.wal.dir", "must not be empty when the WAL is enabled")
 	}
 	if c.Querier.QueryStoreOnly && c.Querier.QueryIngesterOnly {
-		add("querier.query_store_only", "it cannot be true together with query_ingester_only")
+		add("querier.query_store_only", "cannot be true together with query_ingester_only")
 	}
 }
 
@@ -90,7 +91,8 @@ func (c *Config) validateStores(add addError) {
 		}
 	}
 	if own := &c.Logstore; (own.MaxBytes > 0 || own.MaxDiskPercent > 0) && !c.usesDirectory() {
-		add("logstore.max_bytes", "max_bytes and max_disk_percent bound filesystem stores, and no period has one")
+		add("logstore.max_bytes",
+			"max_bytes and max_disk_percent only apply to filesystem stores, but no schema period uses one")
 	}
 	seen := map[string]bool{}
 	for _, name := range append(c.Schema.stores(), c.Storage.BoltDBShipper.SharedStore, c.Compactor.SharedStore) {
@@ -128,7 +130,7 @@ func (c *Config) validateRuler(add addError) {
 		for _, part := range blocks.ParseList(address) {
 			// The parser's own error would quote the address, password and all.
 			if u, err := url.Parse(part); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-				add(key, "%q is no http or https URL", redact.URL(part))
+				add(key, "%q is not an http or https URL", redact.URL(part))
 			}
 		}
 	}
@@ -177,7 +179,7 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 	life := &c.Ingester.Lifecycler
 	gossip := life.Ring.KVStore.Store == RingMemberlist
 	if n := life.Ring.ReplicationFactor; n > 1 && !gossip {
-		warn("replication_factor is %d, and the ring is in memory: a member alone keeps one copy", n)
+		warn("replication_factor is %d, but the ring is in memory: a single member keeps only one copy", n)
 	}
 	w = append(w, c.DirectoryWarnings()...)
 	usesRuler := isSet("ruler.enable_api") || c.Ruler.AlertmanagerURL != "" || c.Ruler.RemoteWrite.Enabled
@@ -189,19 +191,22 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 	}
 	w = append(w, retentionWarnings("limits_config", c.Limits.RetentionStream, nil)...)
 	if !c.Ruler.EnableAlertmanagerV2 && c.Ruler.AlertmanagerURL != "" {
-		warn("ruler.enable_alertmanager_v2 is false, and Alertmanagers no longer have version 1 of their API: they are spoken to in version 2")
+		warn("ruler.enable_alertmanager_v2 is false, but Alertmanager no longer supports API version 1: " +
+			"using version 2")
 	}
 	if !c.Ingester.WAL.Enabled {
-		warn("ingester.wal.enabled is false: a crash loses what is not flushed yet")
+		warn("ingester.wal.enabled is false: a crash loses all unflushed lines")
 	}
 	for _, cache := range c.Caches() {
 		if r := cache.Redis; r.DB != 0 && r.MasterName == "" && strings.Contains(r.Endpoint, ",") {
-			warn("%s.redis.db is %d, and a Redis cluster, which several endpoints are, has only 0: that is used", cache.Path, r.DB)
+			warn("%s.redis.db is %d, but several endpoints mean a Redis cluster, which has only database 0: using 0",
+				cache.Path, r.DB)
 		}
 	}
 	c.authWarnings(warn, gossip)
 	if isSet("ruler.enable_sharding") && c.Ruler.EnableSharding && c.Ruler.Ring.KVStore.Store == RingInMemory && gossip {
-		warn("ruler.enable_sharding with ruler.ring in memory: each member would evaluate all rules; they are shared by the members' ring")
+		warn("ruler.enable_sharding is set with ruler.ring in memory, where each member would evaluate all rules: " +
+			"sharding them over the members' ring instead")
 	}
 	return w
 }

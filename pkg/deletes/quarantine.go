@@ -24,7 +24,8 @@ func (d damaged) err() error {
 		return nil
 	}
 	key := slices.Min(slices.Collect(maps.Keys(d)))
-	return fmt.Errorf("cannot read %d objects of delete requests, such as %s: %w: %w", len(d), key, errDamaged, d[key])
+	return fmt.Errorf("cannot read delete request objects (%d in total), such as %s: %w: %w",
+		len(d), key, errDamaged, d[key])
 }
 
 // isDamaged reports whether err is due to invalid contents, so that a retry does not help.

@@ -138,7 +138,7 @@ func parseName(name string) (tenant, id string, number int, err error) {
 		fields = fields[:2]
 	}
 	if len(fields) != 2 || fields[0] == "" || fields[1] == "" {
-		return "", "", 0, fmt.Errorf("%w: %q is no tenant:id", ErrTable, name)
+		return "", "", 0, fmt.Errorf("%w: %q does not have the form tenant:id", ErrTable, name)
 	}
 	return fields[0], fields[1], number, nil
 }
@@ -147,12 +147,12 @@ func parseName(name string) (tenant, id string, number int, err error) {
 func (p *Part) parseDetails(text string) error {
 	fields := strings.Split(text, ":")
 	if len(fields) != 3 {
-		return fmt.Errorf("%w: %q is no created:start:end", ErrTable, text)
+		return fmt.Errorf("%w: %q does not have the form created:start:end", ErrTable, text)
 	}
 	for i, to := range []*int64{&p.Created, &p.Start, &p.End} {
 		n, err := strconv.ParseInt(fields[i], 16, 64)
 		if err != nil {
-			return fmt.Errorf("%w: %q is no created:start:end", ErrTable, text)
+			return fmt.Errorf("%w: %q does not have the form created:start:end", ErrTable, text)
 		}
 		*to = n
 	}

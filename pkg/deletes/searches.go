@@ -20,8 +20,8 @@ func refuseSearch(q *syntax.LogQuery) error {
 	}
 	for _, stage := range q.Stages {
 		if p, ok := stage.(*syntax.JSONParser); ok && slices.ContainsFunc(p.Extractions, pipeline.MakesList) {
-			return refuse("invalid query: Loki cannot read [*] in %s, so a delete request must not have it. "+
-				"Name the index of the element, or use a line filter", stage)
+			return refuse("invalid query: Loki cannot read [*] in %s, so a delete request cannot use it. Specify an "+
+				"array index, or use a line filter", stage)
 		}
 	}
 
@@ -29,8 +29,8 @@ func refuseSearch(q *syntax.LogQuery) error {
 	if addition == "" {
 		return nil
 	}
-	return refuse("invalid query: Loki and releases up to 0.5.0 cannot read %s, so a delete request must not have it. "+
-		"Write plain LogQL with the parser of your lines, and check it with a query first. For example: %s",
+	return refuse("invalid query: Loki and releases up to 0.5.0 cannot read %s, so a delete request cannot use it. "+
+		"Write plain LogQL with a parser for your log format, and check it with a query first. For example: %s",
 		addition, plainExample(q))
 }
 

@@ -31,7 +31,8 @@ var (
 	ErrInvalid  = errors.New("")
 	ErrDisabled = errors.New("deletion is not available for this tenant")
 	// ErrStarted is returned when a request that may have begun is cancelled without force.
-	ErrStarted = errors.New("the delete request is past its cancel period or was begun; force=true cancels what is left of it")
+	ErrStarted = errors.New("the delete request is past its cancel period or is already being processed; use " +
+		"force=true to cancel the remainder")
 )
 
 var (
@@ -77,7 +78,7 @@ func (c *Config) Validate() error {
 	case c.CancelPeriod < 0 || c.MaxInterval < 0 || c.Linger < 0:
 		return errors.New("compactor.delete_request_cancel_period and delete_max_interval must not be negative")
 	case c.PollInterval <= 0:
-		return errors.New("the interval at which delete requests are looked for must be above zero")
+		return errors.New("the polling interval for delete requests must be positive")
 	}
 	return nil
 }

@@ -155,7 +155,7 @@ func decodeTable(dir string, object []byte) (*requestTable, error) {
 func (t *requestTable) add(key, value string, states map[string]string) error {
 	hash, rng, ok := strings.Cut(key, "\x00")
 	if !ok {
-		return fmt.Errorf("%w: row %q", ErrTable, key)
+		return fmt.Errorf("%w: invalid row %q", ErrTable, key)
 	}
 	switch {
 	case hash == stateHash:
@@ -176,7 +176,7 @@ func (t *requestTable) add(key, value string, states map[string]string) error {
 	case strings.HasPrefix(hash, generationHash):
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil {
-			return fmt.Errorf("%w: generation %q of %q", ErrTable, value, hash)
+			return fmt.Errorf("%w: invalid generation %q of %q", ErrTable, value, hash)
 		}
 		t.touch(hash[len(generationHash):], n)
 	}

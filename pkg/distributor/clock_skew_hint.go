@@ -22,7 +22,7 @@ func (c *validator) clockSkewHint(tooNew bool) string {
 	case !tooNew && off > objstore.MaxClockSkew:
 		return fmt.Sprintf(" (the clock of this server is %s ahead of that of its object store)", off.Round(time.Second))
 	case tooNew:
-		return " (the clock of the sender is ahead: that of this server agrees with its object store)"
+		return " (the clock of the sender is ahead: the clock of this server agrees with its object store)"
 	}
 	return ""
 }

@@ -21,7 +21,7 @@ func TestWhoseClock(t *testing.T) {
 		old, new string
 	}{
 		{false, 0, "", ""},
-		{true, time.Second, "", "the clock of the sender is ahead: that of this server agrees with its object store"},
+		{true, time.Second, "", "the clock of the sender is ahead: the clock of this server agrees with its object store"},
 		{true, 40 * 24 * time.Hour, "the clock of this server is 960h0m0s ahead of that of its object store", "the clock of the sender is ahead"},
 		{true, -time.Hour, "", "the clock of this server is 1h0m0s behind that of its object store"},
 	} {

@@ -55,13 +55,13 @@ func DefaultConfig() Config {
 func (c Config) Validate() error {
 	switch {
 	case c.CachedStreamBytes < 1:
-		return errors.New("the size of the cache of streams must be positive")
+		return errors.New("the stream cache size must be positive")
 	case c.ReplicationFactor < 1:
 		return errors.New("the replication factor must be positive")
 	case c.RemoteTimeout <= 0:
-		return errors.New("the time-out of pushes to other members must be positive")
+		return errors.New("the timeout of pushes to other members must be positive")
 	case c.CachedStreamAge <= 0:
-		return errors.New("the age of cached streams must be positive")
+		return errors.New("the maximum age of cached streams must be positive")
 	}
 	return nil
 }

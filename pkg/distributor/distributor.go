@@ -244,8 +244,8 @@ func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bo
 		"ingestion rate limit exceeded for user %s (limit: %d bytes/sec) while attempting to ingest '%d' lines totaling '%d' bytes,"+
 			" reduce log volume or contact your Loki administrator to see if the limit can be increased", t.id, int(perSecond), c.keptLines, c.keptBytes)
 	if c.keptBytes > burst {
-		text += fmt.Sprintf("; the push is larger than the burst size of %d bytes and passes only after a pause:"+
-			" retry it, send smaller batches, or raise limits_config.ingestion_burst_size_mb", burst)
+		text += fmt.Sprintf("; the push is larger than the burst size of %d bytes and is only accepted after an idle "+
+			"period: retry it, send smaller batches, or raise limits_config.ingestion_burst_size_mb", burst)
 	}
 	return true, &PushError{Status: statusTooMany, RetryAfter: wait, Refused: c.lines, Text: text}
 }

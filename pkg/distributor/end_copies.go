@@ -44,7 +44,7 @@ func (h *hintStore) dropAll(ctx context.Context) error {
 	for segment, groups := h.oldest(0); len(groups) > 0 && segment < next; segment, groups = h.oldest(segment + 1) {
 		for _, g := range groups {
 			if !slices.ContainsFunc(g.holders, func(id string) bool { return slices.Contains(writable, id) }) {
-				return fmt.Errorf("%w: hints of members that are gone are not replayed yet", writeapi.ErrUnavailable)
+				return fmt.Errorf("%w: hinted handoff for departed members has not finished", writeapi.ErrUnavailable)
 			}
 			pending[g] = segment
 		}
@@ -76,7 +76,7 @@ func (r *replicatedIngester) awaitSent(ctx context.Context) error {
 		failed = errors.Join(failed, <-done)
 	}
 	if failed != nil {
-		return fmt.Errorf("cannot wait for the pushes that are on their way: %w", failed)
+		return fmt.Errorf("cannot wait for in-flight pushes: %w", failed)
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func appendHint(b []byte, rec *hintRecord, message []byte) []byte {
 	return append(b, message...)
 }
 
-var errHint = errors.New("cannot read a hint")
+var errHint = errors.New("cannot read a hinted handoff record")
 
 // readHint decodes a record. The streams refer to b.
 func readHint(b []byte) (*hintRecord, error) {

@@ -87,7 +87,7 @@ func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error)
 	c.Dir, c.SegmentSize, c.MakeRoom = cfg.HintsDir, hintSegmentSize, cfg.MakeRoom
 	log, err := wal.Open(c, wal.OS)
 	if err != nil {
-		return nil, fmt.Errorf("cannot open the log of hints: %w", err)
+		return nil, fmt.Errorf("cannot open the hinted handoff log: %w", err)
 	}
 	h := &hintStore{
 		r:          r,

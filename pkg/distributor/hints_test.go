@@ -173,6 +173,6 @@ func TestHintsFormat(t *testing.T) {
 		}
 		b[len(b)-len(message)]++
 		_, err = readHint(b)
-		require.ErrorContains(t, err, "version 2 is not known", "the version of the push counts")
+		require.ErrorContains(t, err, "unsupported version 2", "the version of the push counts")
 	}
 }

@@ -85,7 +85,7 @@ func TestLimits(t *testing.T) {
 	f("labels in another form", none, 204, "", `{a="b", c="d"} x `, one("{ c = `d` , gone=\"\", a='b',}", "x"))
 	f("rate", func(l *limits.Limits) { l.IngestionRateMB, l.IngestionBurstSizeMB = 0.0001, 0.0002 }, 429,
 		"ingestion rate limit exceeded for user u (limit: 104 bytes/sec) while attempting to ingest '1' lines totaling '300' bytes, reduce log volume or contact your Loki administrator to see if the limit can be increased"+
-			"; the push is larger than the burst size of 209 bytes and passes only after a pause: retry it, send smaller batches, or raise limits_config.ingestion_burst_size_mb", "",
+			"; the push is larger than the burst size of 209 bytes and is only accepted after an idle period: retry it, send smaller batches, or raise limits_config.ingestion_burst_size_mb", "",
 		one(`{a="b"}`, strings.Repeat("x", 300)))
 	f("too old", func(l *limits.Limits) { l.RejectOldSamples = true }, 400,
 		`entry for stream '{a="b"}' has timestamp too old: 1999-12-24T23:00:00Z, oldest acceptable timestamp is: 1999-12-25T00:00:00Z`, `{a="b"} new `,

@@ -66,7 +66,7 @@ func TestPartlyUnreadable(t *testing.T) {
 	stream = append(stream, entry(append(bytes.Clone(good), 0x10, 0x80, 0x94, 0xeb, 0xdc, 0x03), "y")...) // 10^9 ns
 	stream = append(stream, entry(good, "z")...)
 	f("push", proto, snappy.Encode(nil, append([]byte{0x0a, byte(len(stream))}, stream...)),
-		`timestamp out of range: 1000000000 ns are no part of a second, in an entry of stream '{a="b"}'`, map[string]int{wire.RefusedEntry: 1}, "x", "z")
+		`timestamp out of range: 1000000000 ns is not a valid fraction of a second, in an entry of stream '{a="b"}'`, map[string]int{wire.RefusedEntry: 1}, "x", "z")
 	f("otlp", json, []byte(`{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"timeUnixNano":"1","body":{"stringValue":"x"}},{"timeUnixNano":"noon","body":{"stringValue":"y"}}]}]}]}
 {"resourceLogs":[{"scopeLogs":[{"scope":{"name":[7]},"logRecords":[{"timeUnixNano":"2"},{"timeUnixNano":"3"}]},{"logRecords":[{"timeUnixNano":"2","body":{"stringValue":"z"}}]}]}]}`),
 		`2 errors like: cannot read JSON: expected an unsigned integer, found "noon"`, map[string]int{wire.RefusedEntry: 3}, "x", "z")

@@ -65,7 +65,8 @@ type replicatedIngester struct {
 }
 
 // ErrIsolated is the error of pushes to a member that has reached no peer for too long.
-var ErrIsolated = fmt.Errorf("%w: this member has reached none of the others for logstore.pushes_alone_for and may be cut off: push to another one", writeapi.ErrUnavailable)
+var ErrIsolated = fmt.Errorf("%w: this member has not reached any peer for longer than logstore.pushes_alone_for and "+
+	"may be cut off: push to another member", writeapi.ErrUnavailable)
 
 // Push stores the streams on their replicas. A push fails over from a member that fails, or is slow, to the next one of
 // the ring. If fewer members accept it, at least one replica is stored.

@@ -91,7 +91,7 @@ func (l *logs) recordOf(ps *pushState) []byte {
 // barEarlierReleases raises the bar for a compressed push that is in the log already.
 func (l *logs) barEarlierReleases() {
 	if err := l.bar.raise(); err != nil {
-		l.log.Warn("cannot bar earlier releases from the WAL", "dir", l.cfg.WALDir, "err", err)
+		l.log.Warn("cannot mark the WAL as incompatible with earlier releases", "dir", l.cfg.WALDir, "err", err)
 	}
 }
 
@@ -106,7 +106,7 @@ func pushOf(record []byte, buffer *[]byte) (push []byte, err error) {
 		}
 		return *buffer, nil
 	}
-	return nil, fmt.Errorf("%w: type %d", errRecord, record[0])
+	return nil, fmt.Errorf("%w: unknown type %d", errRecord, record[0])
 }
 
 // admitEarlierReleases leaves the logs so that earlier releases can replay them, and lifts the bar. It is called when
@@ -117,7 +117,8 @@ func (t *walTruncator) admitEarlierReleases() {
 		t.checkpoint(context.Background(), t.logs.data.Segment())
 		t.truncate()
 		if t.logs.data.Size() > 0 {
-			t.log.Warn("WAL keeps compressed pushes, releases up to 0.8.0 will not start on it", "dir", t.cfg.WALDir)
+			t.log.Warn("WAL still contains compressed pushes, releases up to 0.8.0 will not start on it",
+				"dir", t.cfg.WALDir)
 			return
 		}
 	}
@@ -125,6 +126,6 @@ func (t *walTruncator) admitEarlierReleases() {
 		return
 	}
 	if err := t.logs.bar.set(false); err != nil {
-		t.log.Warn("cannot admit earlier releases to the WAL", "dir", t.cfg.WALDir, "err", err)
+		t.log.Warn("cannot mark the WAL as compatible with earlier releases", "dir", t.cfg.WALDir, "err", err)
 	}
 }

@@ -85,7 +85,8 @@ func (f *flusher) flushBeforeStop() error {
 	if err := f.forceAndWait(ctx, begin); err != nil {
 		left := f.flushes.outstanding.Load()
 		if !f.logs.enabled() && f.transfer == nil {
-			return fmt.Errorf("cannot flush everything before the stop: there is no write-ahead log, so %d chunks are lost: %w", left, err)
+			return fmt.Errorf("cannot flush everything before shutdown: there is no write-ahead log, so %d chunks "+
+				"are lost: %w", left, err)
 		}
 		f.log.Warn("flush on shutdown incomplete, the rest stays in the WAL", "chunks", left, "err", err)
 		return nil

@@ -93,7 +93,7 @@ func InspectLog(ctx context.Context, dir string, each func(log string, segment u
 		report.Logs = append(report.Logs, c)
 	}
 	if !found {
-		return nil, fmt.Errorf("cannot read a write-ahead log in %s: there is none of data, parts, marks", dir)
+		return nil, fmt.Errorf("cannot read a write-ahead log in %s: it has no data, parts or marks subdirectory", dir)
 	}
 	return report, nil
 }
@@ -157,7 +157,7 @@ func (v *logViewer) record(b []byte) (string, error) {
 		err := readMarks(b, func(uint64, seqSet) { n++ })
 		return fmt.Sprintf("%d chunks were flushed", n), err
 	}
-	return "unknown", fmt.Errorf("%w: type %d", errRecord, kind)
+	return "unknown", fmt.Errorf("%w: unknown type %d", errRecord, kind)
 }
 
 func (v *logViewer) push(b []byte) (string, error) {

@@ -94,7 +94,7 @@ func (l *logs) open(fs wal.FS) error {
 			Identity:    l.identity,
 		}, fs)
 		if err != nil {
-			return fmt.Errorf("cannot open the log %q: %w", one.name, err)
+			return fmt.Errorf("cannot open the write-ahead log %q: %w", one.name, err)
 		}
 		for _, d := range w.Repairs() {
 			l.log.Warn("WAL ended in a torn record, truncated",
@@ -220,7 +220,8 @@ func (l *logs) logFlushed(batch []*memChunk) {
 	at, err := l.flushed.Append(record, wal.AnySegment)
 	if err != nil {
 		l.writeFailed(err)
-		l.log.Warn("cannot log flushed chunks, a crash may store them twice", "chunks", len(batch), "err", err)
+		l.log.Warn("cannot record flushed chunks in the WAL, they may be stored twice after a crash",
+			"chunks", len(batch), "err", err)
 		return
 	}
 	l.flushedRefs.note(at.Segment, l.data, l.checkpoints)

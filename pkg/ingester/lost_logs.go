@@ -39,7 +39,7 @@ func (l *logs) noticeLostSegments() bool {
 		l.onLost()
 	}
 	if err := l.bar.restore(); err != nil {
-		l.log.Warn("cannot bar earlier releases from the WAL", "dir", l.cfg.WALDir, "err", err)
+		l.log.Warn("cannot mark the WAL as incompatible with earlier releases", "dir", l.cfg.WALDir, "err", err)
 	}
 	l.identity.Reopen()
 	return true

@@ -69,7 +69,8 @@ func (m *memoryAccount) check(t *tenantState) error {
 		return nil
 	}
 	m.metrics.memoryRejected.Inc()
-	return fmt.Errorf("%w: %d bytes of entries wait to be flushed, %d of them of this tenant; memory_limit is %d", ErrMemory, used, own, m.configuredLimit)
+	return fmt.Errorf("%w: %d bytes of entries are waiting to be flushed, %d of them from this tenant; "+
+		"memory_limit is %d", ErrMemory, used, own, m.configuredLimit)
 }
 
 // softLimit returns the memory beyond which chunks are flushed early.

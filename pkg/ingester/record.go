@@ -59,7 +59,7 @@ func readDefinition(d *decbuf.Buf) definition {
 	for i := range n {
 		name, value := string(d.Section()), string(d.Section())
 		if i > 0 && name <= last {
-			d.Fail("labels do not ascend")
+			d.Fail("labels are not sorted")
 		}
 		if d.Failed() {
 			return def
@@ -186,11 +186,11 @@ func hasAttributes(metadata []model.Pair) bool { return len(metadata) > 1 }
 // refer to the bytes of the record.
 func readPush(b []byte, define func(definition), take func(id uint64, r entryBatch)) error {
 	if len(b) < 4 {
-		return fmt.Errorf("%w: push of %d bytes", errRecord, len(b))
+		return fmt.Errorf("%w: invalid push size of %d bytes", errRecord, len(b))
 	}
 	size := binary.LittleEndian.Uint32(b[len(b)-4:])
 	if uint64(size) > uint64(len(b)-4) {
-		return fmt.Errorf("%w: definitions of %d bytes", errRecord, size)
+		return fmt.Errorf("%w: invalid stream definitions of %d bytes", errRecord, size)
 	}
 	at := len(b) - 4 - int(size)
 	for d := (decbuf.Buf{B: b[at : len(b)-4]}); len(d.B) > 0; {

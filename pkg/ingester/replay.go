@@ -124,7 +124,7 @@ func (r *replayer) run(ctx context.Context) error {
 		err = r.read(ctx, r.logs.data, r.readPush)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot replay the log: %w", err)
+		return fmt.Errorf("cannot replay the write-ahead log: %w", err)
 	}
 	r.adoptOrphans()
 	r.finish(begin)
@@ -194,7 +194,7 @@ func (r *replayer) report(done int64) {
 
 func (r *replayer) readMarks(b []byte, _ wal.Position) error {
 	if b[0] != recordFlushed {
-		return fmt.Errorf("%w: type %d", errRecord, b[0])
+		return fmt.Errorf("%w: unknown type %d", errRecord, b[0])
 	}
 	return readMarks(b[1:], func(id uint64, seqs seqSet) {
 		r.highest = max(r.highest, id)
@@ -236,7 +236,7 @@ func (r *replayer) readCheckpoint(b []byte, at wal.Position) error {
 		return r.readPage(b[1:], at)
 	}
 	if b[0] != recordCheckpoint {
-		return fmt.Errorf("%w: type %d", errRecord, b[0])
+		return fmt.Errorf("%w: unknown type %d", errRecord, b[0])
 	}
 	def, seqs, object, err := readCheckpoint(b[1:])
 	if err != nil {

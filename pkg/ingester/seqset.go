@@ -88,7 +88,7 @@ func readSeqSet(d *decbuf.Buf) seqSet {
 		lo := at + d.Uvarint()
 		hi := lo + d.Uvarint()
 		if lo <= at || hi < lo {
-			d.Fail("sequence numbers do not ascend")
+			d.Fail("sequence numbers are not sorted")
 			return s
 		}
 		s.addSpan(seqSpan{lo, hi})

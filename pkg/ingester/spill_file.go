@@ -120,7 +120,7 @@ func (r *fragmentReader) read(f *fragment) ([]byte, error) {
 	end := int(f.skip + f.size)
 	r.data, err = compress.AppendSnappyFrames(r.data[:0], frames, end+maxFrame)
 	if err == nil && len(r.data) < end {
-		err = fmt.Errorf("frames of %d bytes, not %d", len(r.data), end)
+		err = fmt.Errorf("frames have %d bytes, expected %d", len(r.data), end)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read a page: %w at offset %d: %w", errRecord, f.section.offset+int64(f.from), err)

@@ -8,10 +8,11 @@ import (
 
 // widerNames says what a drop rule matches under the names that stand for more than one field.
 var widerNames = map[string]string{
-	"duration": "duration matches the field of that name, where a bare number counts as milliseconds, the " +
-		"duration of an HTTP request if it has a unit, and one that duration_unit or duration_field states; " +
-		"a line is kept if its duration is only inferred from another field's name or from a phrase",
-	"route": "route matches the field of that name, and in other lines the route or path of a request to any host",
+	"duration": `"duration" matches a field named duration (a bare number counts as milliseconds), an HTTP request ` +
+		"duration with a unit, or a duration declared by duration_unit or duration_field. A line is kept if its " +
+		"duration is only inferred from another field's name or from a phrase",
+	"route": `"route" matches a field named route; in lines without that field, it matches the route or path of a ` +
+		"request to any host",
 }
 
 // caution returns the warning for a drop rule that searches one of widerNames, and "" for any other rule.

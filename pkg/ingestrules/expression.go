@@ -21,7 +21,7 @@ func compileExpression(text string) (*expression, error) {
 	}
 	re, err := regexp.Compile(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: use the syntax of RE2, in single quotes", err)
+		return nil, fmt.Errorf("%w: use RE2 syntax, in single quotes", err)
 	}
 	guard, err := newGuard(text)
 	return &expression{re: re, guard: guard}, err

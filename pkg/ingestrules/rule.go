@@ -111,7 +111,7 @@ func Compile(rules []Rule) (*Set, []Mistake) {
 func checkName(name string, earlier []Rule) error {
 	switch {
 	case strings.TrimSpace(name) == "":
-		return errors.New("the name is missing: give each rule a name, which its metrics carry")
+		return errors.New("the name is missing: give each rule a name; it identifies the rule in metrics")
 	case strings.ContainsFunc(name, func(c rune) bool { return !unicode.IsPrint(c) || c == unicode.ReplacementChar }):
 		return errors.New("the name has a character that cannot be printed: remove it")
 	case slices.ContainsFunc(earlier, func(r Rule) bool { return r.Name == name }):
@@ -126,7 +126,8 @@ func checkTenants(ids []string) error {
 	}
 	for _, id := range ids {
 		if !tenant.Valid(id) && id != anyTenant {
-			return fmt.Errorf("%q is no tenant ID: list each tenant by itself, as X-Scope-OrgID names it", id)
+			return fmt.Errorf("%q is not a valid tenant ID: list each tenant separately, as it "+
+				"appears in X-Scope-OrgID", id)
 		}
 	}
 	return nil
@@ -134,7 +135,7 @@ func checkTenants(ids []string) error {
 
 func (r *rule) compileMatch() error {
 	if strings.TrimSpace(r.Match) == "" {
-		return errors.New(`the selector is missing: '{service_name=~".+"}' matches all lines`)
+		return errors.New(`the selector is missing: use '{service_name=~".+"}' to match all lines`)
 	}
 	query, err := syntax.ParseLog(r.Match)
 	if err != nil {
@@ -166,7 +167,8 @@ func (r *rule) compileMatch() error {
 func (r *rule) compileAction(check func(key string, err error)) {
 	onlyFor := func(action, key string, present bool) {
 		if present {
-			check(key, fmt.Errorf("only the action %s has this key: remove it, or write a second rule", action))
+			check(key, fmt.Errorf("this key is only valid with the action %s: remove it, or write a second rule",
+				action))
 		}
 	}
 	switch r.Action {
@@ -174,7 +176,7 @@ func (r *rule) compileAction(check func(key string, err error)) {
 		onlyFor(Mask, "detect", r.Detect != nil)
 		onlyFor(Mask, "regex", r.Regex != nil)
 		if r.Keep != nil && !(*r.Keep >= 0 && *r.Keep <= 1) {
-			check("keep", fmt.Errorf("%v is not between 0 and 1: 0.01 keeps one line of a hundred", *r.Keep))
+			check("keep", fmt.Errorf("%v is not between 0 and 1: 0.01 keeps one line in a hundred", *r.Keep))
 		}
 	case Mask:
 		onlyFor(Drop, "keep", r.Keep != nil)
@@ -182,7 +184,7 @@ func (r *rule) compileAction(check func(key string, err error)) {
 	case "":
 		check("action", errors.New("the action is missing: write drop or mask"))
 	default:
-		check("action", fmt.Errorf("%q is no action: write drop or mask", r.Action))
+		check("action", fmt.Errorf("unknown action %q: use drop or mask", r.Action))
 	}
 }
 
@@ -190,12 +192,12 @@ func (r *rule) compileMasker(check func(key string, err error)) {
 	r.masker = &masker{decodes: len(r.Detect) > 0}
 	known := strings.Join(slices.Sorted(maps.Keys(detectors)), ", ")
 	if len(r.Detect) == 0 && r.Regex == nil {
-		check("action", fmt.Errorf("nothing says what to mask: add detect: [%s], or regex", known))
+		check("action", fmt.Errorf("the rule does not say what to mask: add detect: [%s], or regex", known))
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(r.Detect))) {
 		f, ok := detectors[name]
 		if !ok {
-			check("detect", fmt.Errorf("%q is no detector: use %s, or regex", name, known))
+			check("detect", fmt.Errorf("unknown detector %q: use %s, or regex", name, known))
 		}
 		r.masker.finders = append(r.masker.finders, f)
 	}

@@ -26,8 +26,8 @@ func TestValidate(t *testing.T) {
 	f(func(l *Limits) { l.QueryTimeout = -time.Second }, "query_timeout: -1s is negative")
 	f(func(l *Limits) { l.IngestionRateMB = -0.5 }, "ingestion_rate_mb: -0.5 is negative")
 	f(func(l *Limits) { l.ShardStreams.DesiredRate = -2 }, "shard_streams.desired_rate: -2B is negative")
-	f(func(l *Limits) { l.BlockIngestionStatusCode = 42 }, "block_ingestion_status_code: 42 is no HTTP status code (100 to 599)")
-	f(func(l *Limits) { l.MaxQueryCapacity = 2 }, "max_query_capacity: 2 is not allowed, only 0 to 1")
+	f(func(l *Limits) { l.BlockIngestionStatusCode = 42 }, "block_ingestion_status_code: 42 is not an HTTP status code (100 to 599)")
+	f(func(l *Limits) { l.MaxQueryCapacity = 2 }, "max_query_capacity: 2 is not allowed, expected a value from 0 to 1")
 	f(func(l *Limits) { l.RetentionPeriod = time.Hour }, "retention_period: 1h0m0s is less than 24h (0 keeps everything)")
 	f(func(l *Limits) { l.RetentionStream = []StreamRetention{{Period: time.Hour}} },
 		"retention_stream[0].selector: it is empty\nretention_stream[0].period: 1h0m0s is less than 24h")
@@ -37,7 +37,7 @@ func TestValidate(t *testing.T) {
 		l.MaxLineSizeTruncate, l.MaxLineSize, l.MaxLineSizeTruncateIdentifier = true, 3, "..."
 	}, "max_line_size_truncate_identifier: its 3 bytes leave no room in max_line_size (3 bytes)")
 	f(func(l *Limits) { l.OTLPConfig.LogAttributes = []OTLPAttributes{{Action: "keep", Regex: "x"}} },
-		`otlp_config.log_attributes[0].action: "keep" is none of index_label, structured_metadata, drop`)
+		`otlp_config.log_attributes[0].action: "keep" is not one of index_label, structured_metadata, drop`)
 	f(func(l *Limits) { l.OTLPConfig.ScopeAttributes = []OTLPAttributes{{Action: OTLPDrop}} },
 		"otlp_config.scope_attributes[0]: neither attributes nor regex is set")
 }

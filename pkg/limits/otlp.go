@@ -106,7 +106,8 @@ func compileRules(rules []OTLPAttributes) (ruleSet, error) {
 		switch rule.Action {
 		case OTLPIndexLabel, OTLPStructuredMetadata, OTLPDrop:
 		default:
-			return set, fmt.Errorf("[%d].action: %q is none of index_label, structured_metadata, drop", i, rule.Action)
+			return set, fmt.Errorf("[%d].action: %q is not one of index_label, structured_metadata, drop",
+				i, rule.Action)
 		}
 		if len(rule.Attributes) == 0 && rule.Regex == "" {
 			return set, fmt.Errorf("[%d]: neither attributes nor regex is set", i)

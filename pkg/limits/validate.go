@@ -22,7 +22,7 @@ func (l *Limits) Validate() error {
 		add("%s: %s is %s", key, text, cmp.Or(rule, "negative"))
 	})
 	if c := l.BlockIngestionStatusCode; c < 100 || c > 599 {
-		add("block_ingestion_status_code: %d is no HTTP status code (100 to 599)", c)
+		add("block_ingestion_status_code: %d is not an HTTP status code (100 to 599)", c)
 	}
 	if id := l.MaxLineSizeTruncateIdentifier; l.MaxLineSizeTruncate && l.MaxLineSize > 0 && len(id) >= l.MaxLineSize {
 		add("max_line_size_truncate_identifier: its %d bytes leave no room in max_line_size (%d bytes)", len(id), l.MaxLineSize)

@@ -205,7 +205,7 @@ func TestLimited(t *testing.T) {
 		defer cancel()
 		_, err := b.Get(ctx, "a")
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.ErrorContains(t, err, "while 3 are under way")
+		require.ErrorContains(t, err, "while 3 are in flight")
 		_, err = b.Get(t.Context(), "a")
 		require.NoError(t, err)
 	})

@@ -92,7 +92,8 @@ func (p *healthCheck) unresponsiveErrorLocked(d time.Duration) error {
 	if p.why != nil {
 		text = ": " + p.why.Error()
 	}
-	return fmt.Errorf("%w: nothing came from %s for %s%s (%w)", ErrUnavailable, p.name, d.Round(100*time.Millisecond), text, ErrGaveUp)
+	return fmt.Errorf("%w: no response from %s for %s%s (%w)",
+		ErrUnavailable, p.name, d.Round(100*time.Millisecond), text, ErrGaveUp)
 }
 
 // answered records a response of the store.

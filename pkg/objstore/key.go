@@ -27,7 +27,7 @@ func CheckKey(key string) error {
 	}
 	for name := range strings.SplitSeq(key, "/") {
 		if !ValidName(name) {
-			return fmt.Errorf("%w: %q has the name %q between its slashes", ErrBadKey, key, name)
+			return fmt.Errorf("%w: %q contains the invalid path segment %q", ErrBadKey, key, name)
 		}
 	}
 	return nil

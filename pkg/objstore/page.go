@@ -53,7 +53,7 @@ func eachPage(ctx context.Context, p Pager, l PageRequest, fn func(Page) error) 
 			return nil
 		}
 		if found.Next == l.Token {
-			return fmt.Errorf("cannot list objects under %q: the store gives the same page again and again", l.Prefix)
+			return fmt.Errorf("cannot list objects under %q: the store keeps returning the same page", l.Prefix)
 		}
 		l.Token = found.Next
 	}

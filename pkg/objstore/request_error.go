@@ -57,9 +57,9 @@ func (e *RequestError) Unwrap() error { return e.Err }
 // Errors of a body that did not arrive as it was sent.
 var (
 	// ErrTruncated is returned when a body is shorter than announced. It is an io.ErrUnexpectedEOF too.
-	ErrTruncated = fmt.Errorf("object was truncated on the way: %w", io.ErrUnexpectedEOF)
+	ErrTruncated = fmt.Errorf("object was truncated in transit: %w", io.ErrUnexpectedEOF)
 	// ErrCorrupt is returned when a body's checksum or length is not that of the object that was put.
-	ErrCorrupt = errors.New("object differs from what was put")
+	ErrCorrupt = errors.New("object differs from what was uploaded")
 )
 
 // CorruptError is an ErrCorrupt with the received body.
@@ -82,7 +82,7 @@ func (e *CorruptError) Unwrap() error { return ErrCorrupt }
 var ErrArchived = errors.New("object is archived")
 
 // ErrStalled ends a request in which no byte was transferred for too long.
-var ErrStalled = errors.New("no byte moved for too long")
+var ErrStalled = errors.New("the transfer stalled")
 
 // retryable reports whether the same request may succeed when it is retried.
 func retryable(err error) bool {

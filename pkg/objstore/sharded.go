@@ -13,7 +13,7 @@ import (
 func Sharded(buckets []Bucket) (Bucket, error) {
 	switch len(buckets) {
 	case 0:
-		return nil, errors.New("cannot spread objects over no bucket at all")
+		return nil, errors.New("at least one bucket is required")
 	case 1:
 		return buckets[0], nil
 	}

@@ -90,7 +90,7 @@ func TestUnavailableTimeout(t *testing.T) {
 			require.GreaterOrEqual(t, took, c.least)
 			require.LessOrEqual(t, took, c.most)
 		}
-		require.ErrorContains(t, err, "the object store does not answer: nothing came from "+b.Name()+" for 5")
+		require.ErrorContains(t, err, "the object store does not answer: no response from "+b.Name()+" for 5")
 
 		inner.unanswered.Store(false)
 		time.Sleep(time.Second)

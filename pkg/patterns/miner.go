@@ -59,7 +59,7 @@ func (c Config) Validate() error {
 	case c.MaxTokens < 1 || c.MaxLine < 1:
 		return errors.New("patterns: the numbers of tokens and bytes must be positive")
 	case c.Resolution <= 0 || c.Keep < c.Resolution:
-		return errors.New("patterns: the resolution must be positive and not above the time to keep")
+		return errors.New("patterns: the resolution must be positive and at most the retention time")
 	case c.SamplePeriod <= 0 || c.PushPeriod <= 0 || c.PushTimeout <= 0:
 		return errors.New("patterns: the periods and the timeout of metric_aggregation must be positive")
 	}

@@ -121,7 +121,7 @@ func (s *Service) pushCounts(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.PushTimeout)
 	defer cancel()
 	if n := s.counts.uncounted.Swap(0); n > 0 {
-		s.deps.Logger.Warn("metric aggregations lack lines, their memory was full", "lines", n)
+		s.deps.Logger.Warn("metric aggregations are incomplete, their memory limit was reached", "lines", n)
 	}
 	requests := map[string]*wire.PushRequest{}
 	for _, l := range s.counts.Take(time.Now().UnixNano()) {

@@ -196,7 +196,7 @@ func (q *Querier) manage(ctx context.Context, id string) ([]Running, error) {
 	for _, answer := range q.deps.Others(ctx, []byte(id)) {
 		var list []Running
 		if err := json.Unmarshal(answer, &list); err != nil {
-			return nil, fmt.Errorf("cannot read what another member runs: %w", err)
+			return nil, fmt.Errorf("cannot read another member's running queries: %w", err)
 		}
 		out = append(out, list...)
 	}

@@ -97,7 +97,7 @@ func (d *decoder) rests(series []engine.Series) {
 			continue
 		}
 		if n != len(series[i].Points) {
-			d.Fail("another number of rests than of points")
+			d.Fail("the numbers of remainders and points differ")
 			return
 		}
 		series[i].Rests = make([]float64, n)

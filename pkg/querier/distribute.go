@@ -184,11 +184,11 @@ func onWorker[T any](
 }
 
 // errAnswer is wrapped by the error for an answer that cannot be read.
-var errAnswer = errors.New("cannot read the answer to a part of a query")
+var errAnswer = errors.New("cannot read the response to a subquery")
 
 // errRefused is returned for a member that has other delete requests, or queries other members, than this one: delete
 // requests reach all members within seconds. Its part would be inconsistent with the rest, and with the cache key.
-var errRefused = errors.New("the member knows something else")
+var errRefused = errors.New("the member has a different view of the delete requests or the cluster")
 
 // execRemote runs a part on another member.
 func (r *request) execRemote(ctx context.Context, member string, p engine.Request, lim engine.Limits) (engine.Result, error) {

@@ -153,7 +153,8 @@ const (
 // advise returns what would make a part read less.
 func advise(q *syntax.LogQuery, p *engine.PartStats) (advice []string) {
 	if p.Streams >= manyStreams && !onlyExact(q.Matchers) {
-		advice = append(advice, fmt.Sprintf("The selector matches %d streams. Add labels to it.", p.Streams))
+		advice = append(advice, fmt.Sprintf("The selector matches %d streams. Add label matchers to narrow it.",
+			p.Streams))
 	}
 	if p.Bytes < fewBytes {
 		return advice
@@ -168,14 +169,17 @@ func advise(q *syntax.LogQuery, p *engine.PartStats) (advice []string) {
 		}
 	}
 	if !filters && p.Skipped == 0 {
-		advice = append(advice, "No line filter rules out blocks. If all lines that count share a text, add it in front of the other stages: |= \"text\".")
+		advice = append(advice, "No line filter lets the query skip blocks. If all relevant lines contain the same "+
+			`text, add a filter before the other stages: |= "text".`)
 	}
 	switch {
 	case p.Reasons[blockplan.ColumnMissing] > 0:
-		advice = append(advice, "Queries that come again read columns in place of the lines: they are built once two queries have read a block.")
+		advice = append(advice,
+			"Repeated queries will be faster: once two queries have read a block, its fields are cached as columns.")
 	case p.Reasons[blockplan.Shape] > 0 && parses:
-		advice = append(advice, "Columns cannot answer this part, because all parsed labels are kept, a stage writes the line, "+
-			"or drop, keep or label_format stands before a parser. Name the labels of the result: sum by (status) (rate(...)), or avg_over_time(...) by (status).")
+		advice = append(advice, "Columns cannot answer this part, because all parsed labels are kept, a stage "+
+			"rewrites the line, or drop, keep or label_format comes before a parser. Group by the labels that you "+
+			"need: sum by (status) (rate(...)), or avg_over_time(...) by (status).")
 	}
 	return advice
 }
@@ -194,7 +198,8 @@ func adviseFieldFilter(check engine.ColumnCheck, part uint64) []string {
 		filter = fmt.Sprintf("| %s=~%q", field.Label, ".*"+regexp.QuoteMeta(field.Text)+".*")
 	}
 	return []string{"The line filter makes this part decompress its lines, although columns would answer the rest. " +
-		"If you mean the text of one field, replace the line filter by a filter on that field behind the parser: " + filter + "."}
+		"If you mean the text of one field, replace the line filter with a filter on that field after " +
+		"the parser: " + filter + "."}
 }
 
 // onlyExact reports whether a selector has no matcher that could be narrower.

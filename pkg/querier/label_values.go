@@ -167,8 +167,9 @@ func (q *Querier) timeWithSkipIndexes(ctx context.Context, ids []string, r Label
 		return fanout.EachTenant(ctx, ids, logql.Selection{Matchers: r.Matchers, Interval: r.Interval}, shorten)
 	})
 	if rest != r.Interval {
-		Warn(ctx, fmt.Sprintf("structured metadata before %s was not searched for values: the name is a label on "+
-			"these days, and chunks have no skip indexes", time.Unix(0, rest.Start).UTC().Format(time.RFC3339)))
+		Warn(ctx, fmt.Sprintf("structured metadata before %s was not searched for values: on those days the name is "+
+			"a stream label, and the chunks have no skip indexes",
+			time.Unix(0, rest.Start).UTC().Format(time.RFC3339)))
 	}
 	return rest, err
 }

@@ -28,7 +28,7 @@ const (
 	partialValues = "the list of values is partial: %s; select fewer streams or a shorter time range"
 )
 
-var errManyValues = fmt.Errorf("the structured metadata has more than %d values of this name", maxMetadataValues)
+var errManyValues = fmt.Errorf("this structured metadata field has more than %d values", maxMetadataValues)
 
 // metadataValues returns the values of the structured metadata of a name in the selected streams without that label,
 // sorted. It finds these by queries, so label policies, delete requests, the limits of cost and the caches of results

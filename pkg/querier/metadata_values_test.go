@@ -132,7 +132,7 @@ func TestValuesOfMetadataAreBounded(t *testing.T) {
 	q := newQuerier(t, func(l *limits.Limits) { l.MaxQueryBytesRead = 100 }, src)
 	_, warnings = valuesOf(t, q, "trace_id", "", 0, lines*step)
 	require.Len(t, warnings, 1)
-	require.Contains(t, warnings[0], "the limit of bytes")
+	require.Contains(t, warnings[0], "the limit on bytes read")
 }
 
 // TestNoSearchWhereNoMetadataCanExist has a period of v13 from second 100 on.

@@ -22,7 +22,7 @@ import (
 func exceededCostLimit(err error) string {
 	switch {
 	case errors.Is(err, engine.ErrMaxBytesRead):
-		return "the limit of bytes"
+		return "the limit on bytes read"
 	case errors.Is(err, engine.ErrMaxChunks):
 		return "max_chunks_per_query"
 	case errors.Is(err, engine.ErrCardinality):

@@ -38,7 +38,7 @@ var (
 	// ErrTimeout is returned when a query ran longer than query_timeout.
 	ErrTimeout = errors.New("query timed out")
 	// ErrQueued is returned when a query waited for its turn until its time was over.
-	ErrQueued = errors.New("too many queries are running: the query waited for its turn until its time was over")
+	ErrQueued = errors.New("too many queries are running: the query timed out in the queue")
 )
 
 // Config holds the querier's settings; limits of tenants are in package limits.

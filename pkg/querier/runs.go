@@ -42,9 +42,9 @@ const (
 func (p progress) advice() string {
 	switch p {
 	case notedAsSlow:
-		return "; ask again, and the query runs day by day and caches each day that it finishes"
+		return "; if you retry, the query runs day by day and caches each day that it finishes"
 	case partlyCached:
-		return "; the finished part of the time range is cached, so asking again gets further"
+		return "; the finished part of the time range is cached, so a retry will get further"
 	}
 	return ""
 }

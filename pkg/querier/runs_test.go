@@ -124,7 +124,7 @@ func TestInterruptedQueriesKeepTheirWork(t *testing.T) {
 		},
 		"abandoned":         {text: hourly, step: time.Hour, abandoned: true, advice: "context"},
 		"on another member": {text: hourly, step: 2 * time.Hour, members: 2, advice: "day by day"},
-		"in shards":         {text: hourly, step: time.Hour, members: 2, shards: true, advice: "again"},
+		"in shards":         {text: hourly, step: time.Hour, members: 2, shards: true, advice: "retry"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

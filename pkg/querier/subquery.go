@@ -45,7 +45,7 @@ const (
 // exports thus rejects the subquery, and reports no failure.
 const exportPrefix = "export %d %d %d;"
 
-var errSubquery = errors.New("cannot read a part of a query")
+var errSubquery = errors.New("cannot decode a subquery")
 
 // subquery is what a member is to run, and the bounds that are left to it: MaxSeries, PartialSeries and MaxBytesRead.
 type subquery struct {
@@ -455,7 +455,7 @@ func (d *decoder) streams() engine.Streams {
 	of := func() labels.Labels {
 		n := d.Uvarint()
 		if n >= uint64(len(table)) {
-			d.Fail("labels that are not in the table")
+			d.Fail("a label set is missing from the label table")
 			return labels.EmptyLabels()
 		}
 		return table[n]

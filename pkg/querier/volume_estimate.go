@@ -47,7 +47,7 @@ func (q *Querier) estimateStreams(ctx context.Context, interval model.Interval) 
 		return nil, err
 	}
 	if unknown := q.addPeerSizes(ctx, interval, e.unsized, e.sizes); unknown > 0 {
-		Warn(ctx, fmt.Sprintf("the volumes leave out chunks that have no skip index (%d)", unknown))
+		Warn(ctx, fmt.Sprintf("the volumes exclude chunks that have no skip index (%d)", unknown))
 	}
 	return e.sizes, nil
 }

@@ -165,7 +165,7 @@ func (d *decoder) volumeRequest() *VolumeRequest {
 		v.TargetLabels = append(v.TargetLabels, d.Text())
 	}
 	if length := v.Interval.End - v.Interval.Start; length < 0 || v.Step < 0 || checkPoints(v.Interval, v.Step) != nil {
-		d.Fail("the steps of a volume are invalid")
+		d.Fail("invalid steps in a volume query")
 	}
 	return v
 }
@@ -191,7 +191,7 @@ func decodeTally(b []byte, steps int, memory *membudget.Account) (*tally, error)
 	for range d.Count(1 + steps) {
 		v, err := t.group(d.labels(), steps, memory)
 		if err != nil {
-			return nil, fmt.Errorf("cannot hold the volumes of a member: %w", err)
+			return nil, fmt.Errorf("not enough memory for the volumes of a member: %w", err)
 		}
 		for i := range v.Bytes {
 			v.Bytes[i] = d.Varint()

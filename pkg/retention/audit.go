@@ -57,10 +57,10 @@ func (a *Audit) Warnings() (warnings []string) {
 	if !a.sawStream {
 		return nil
 	}
-	const where = "in the newest days or in those that expire"
+	const where = "in the most recent days or in the days about to expire"
 	for _, selector := range slices.Sorted(maps.Keys(a.selectors)) {
-		warnings = append(warnings, fmt.Sprintf("retention_stream: no stream matches %s %s. "+
-			"A selector sees only stream labels, and neither structured metadata nor fields", selector, where))
+		warnings = append(warnings, fmt.Sprintf("retention_stream: no stream matches %s %s. A selector matches only "+
+			"stream labels, not structured metadata or fields", selector, where))
 	}
 	for _, tenant := range slices.Sorted(maps.Keys(a.tenants)) {
 		warnings = append(warnings, fmt.Sprintf("overrides.%s sets a retention, but that tenant has no logs %s",

@@ -106,7 +106,7 @@ func NewClaims(b objstore.Bucket, self Claimant) *Claims {
 func ClaimingClusters(ctx context.Context, b objstore.Bucket, now time.Time) (labels []string, err error) {
 	found, _, err := (&Claims{bucket: b}).read(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the claims in %s: %w", b.Name(), err)
+		return nil, fmt.Errorf("cannot read the retention settings of other clusters in %s: %w", b.Name(), err)
 	}
 	for _, claim := range found {
 		if !claim.damaged && claim.Ends().After(now) {

@@ -157,7 +157,7 @@ func (r *reader) body() memberDesc {
 	for i := range b.Tokens {
 		d := r.Uvarint()
 		if last += d; d > 1<<32-1 || last > 1<<32-1 || d == 0 && i > 0 {
-			r.Fail("tokens do not ascend")
+			r.Fail("tokens are not sorted")
 			return b
 		}
 		b.Tokens[i] = uint32(last)

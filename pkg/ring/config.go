@@ -154,11 +154,12 @@ func (c Config) Validate() error {
 	case c.NumTokens < 1 || c.NumTokens > maxTokens:
 		return fmt.Errorf("num_tokens must be from 1 to %d, not %d", maxTokens, c.NumTokens)
 	case c.Gossip == nil && !c.Roles.Has(Write):
-		return fmt.Errorf("a member with the target %s needs others that take pushes: set memberlist.join_members", c.Roles)
+		return fmt.Errorf("a member with the target %s needs other members that accept "+
+			"pushes: set memberlist.join_members", c.Roles)
 	case c.Gossip == nil:
 		return nil
 	case c.HeartbeatPeriod <= 0:
-		return errors.New("heartbeat_period must be above 0: others would take the member for dead")
+		return errors.New("heartbeat_period must be above 0: otherwise peers would consider this member dead")
 	case c.HeartbeatTimeout > 0 && c.HeartbeatTimeout <= c.HeartbeatPeriod:
 		return fmt.Errorf("heartbeat_timeout %s must be above heartbeat_period %s", c.HeartbeatTimeout, c.HeartbeatPeriod)
 	case len(c.Gossip.Label) > 255:

@@ -116,7 +116,7 @@ func (g *gossip) config(transport memberlist.Transport, ip net.IP, port int) *me
 // NotifyAlive rejects nodes of other programs, which could join if labels are not checked.
 func (g *gossip) NotifyAlive(n *memberlist.Node) error {
 	if _, ok := incarnationOf(n.Meta); !ok {
-		return fmt.Errorf("the node %s at %s is not of this ring", n.Name, n.Address())
+		return fmt.Errorf("the node %s at %s does not belong to this ring", n.Name, n.Address())
 	}
 	return nil
 }

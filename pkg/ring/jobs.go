@@ -72,6 +72,6 @@ func (r *Ring) checkJobRunners(now time.Time) {
 		r.jobless = now
 	case now.Sub(r.jobless) >= joblessPeriod:
 		r.jobless = now
-		r.log.Warn("no member with the target backend or all, compaction, retention and rules do not run")
+		r.log.Warn("no member with the target backend or all, so compaction, retention and rules do not run")
 	}
 }

@@ -165,8 +165,8 @@ func (r *Ring) claim(ctx context.Context) error {
 }
 
 func (r *Ring) taken(rival memberEntry, where string) error {
-	return fmt.Errorf("%w: a process with the instance ID %q lives already, its gRPC server at %s, its gossip at %s: "+
-		"give this member an ID of its own (ingester.lifecycler.id)", ErrTaken, r.cfg.ID, rival.Body.Addr, where)
+	return fmt.Errorf("%w: a process with the instance ID %q is already running (gRPC at %s, gossip at %s): give "+
+		"this member a unique ID (ingester.lifecycler.id)", ErrTaken, r.cfg.ID, rival.Body.Addr, where)
 }
 
 // othersLocked returns the tokens of the other members that have any and have not left.

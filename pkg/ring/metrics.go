@@ -67,9 +67,11 @@ var descStats = []struct {
 	{stat("client_received_broadcasts_bytes_total", "Total number of bytes of gossip messages received."), func(s *gossipStats) *atomic.Int64 { return &s.messageBytes }},
 	{stat("client_received_broadcasts_invalid_total", "Total number of invalid gossip messages and states received."), func(s *gossipStats) *atomic.Int64 { return &s.invalid }},
 	{stat("client_state_pushes_total", "Total number of full states sent to other nodes."), func(s *gossipStats) *atomic.Int64 { return &s.pushes }},
-	{stat("client_state_pushes_bytes_total", "Bytes of these states."), func(s *gossipStats) *atomic.Int64 { return &s.pushBytes }},
+	{stat("client_state_pushes_bytes_total", "Total number of bytes of full states sent "+
+		"to other nodes."), func(s *gossipStats) *atomic.Int64 { return &s.pushBytes }},
 	{stat("client_state_pulls_total", "Total number of full states received from other nodes."), func(s *gossipStats) *atomic.Int64 { return &s.pulls }},
-	{stat("client_state_pulls_bytes_total", "Bytes of these states."), func(s *gossipStats) *atomic.Int64 { return &s.pullBytes }},
+	{stat("client_state_pulls_bytes_total", "Total number of bytes of full states received "+
+		"from other nodes."), func(s *gossipStats) *atomic.Int64 { return &s.pullBytes }},
 	{stat("tcp_transport_packets_sent_total", "Total number of packets sent."), func(s *gossipStats) *atomic.Int64 { return &s.packetsSent }},
 	{stat("tcp_transport_packets_sent_bytes_total", "Total number of bytes of packets sent."), func(s *gossipStats) *atomic.Int64 { return &s.bytesSent }},
 	{stat("tcp_transport_packets_received_total", "Total number of packets received."), func(s *gossipStats) *atomic.Int64 { return &s.packetsReceived }},

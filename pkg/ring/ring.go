@@ -21,7 +21,7 @@ var (
 	// ErrAlive is returned for a member that cannot be removed because it is alive: it would join again at once.
 	ErrAlive = errors.New("the member is alive")
 	// ErrTaken is returned if another live process has the member's ID.
-	ErrTaken = errors.New("the ID is taken")
+	ErrTaken = errors.New("the instance ID is already in use")
 )
 
 // Ring is the view that one process has of all members, and its own membership. It is safe for concurrent use.
@@ -86,7 +86,7 @@ const incarnationRandomBits = 20
 // resolves the members to join, for at most a few seconds, to determine the address to advertise to them.
 func New(cfg Config, deps Deps) (*Ring, error) {
 	if err := cfg.Validate(); err != nil {
-		return nil, fmt.Errorf("cannot make the ring: %w", err)
+		return nil, fmt.Errorf("cannot create the ring: %w", err)
 	}
 	if !cfg.Roles.Has(Write) {
 		cfg.TokensFile, cfg.MembersFile, cfg.MinReady = "", "", 0

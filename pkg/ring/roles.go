@@ -42,13 +42,15 @@ func ParseRoles(targets string) (Roles, error) {
 			}
 		}
 		if found == 0 {
-			return 0, fmt.Errorf("the target %q is not supported, only all, read, write and backend: write replaces "+
-				"distributors and ingesters, read queriers and frontends, backend compactor and ruler", target)
+			return 0, fmt.Errorf("the target %q is not supported; use all, read, write or backend (write replaces "+
+				"distributors and ingesters, read replaces queriers and frontends, backend replaces the "+
+				"compactor and ruler)", target)
 		}
 		roles |= found
 	}
 	if roles == 0 {
-		return 0, errors.New("the target ui cannot run alone: all members have the page, so write all,ui or read,ui")
+		return 0, errors.New("the target ui cannot run alone: every member serves the web page, so use " +
+			"all,ui or read,ui")
 	}
 	return roles, nil
 }

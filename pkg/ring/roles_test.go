@@ -13,7 +13,7 @@ func TestTargetUIAddsNoRole(t *testing.T) {
 		require.Equal(t, want, roles, targets)
 	}
 	_, err := ParseRoles("ui")
-	require.ErrorContains(t, err, "write all,ui or read,ui")
+	require.ErrorContains(t, err, "use all,ui or read,ui")
 	_, err = ParseRoles("querier,ui")
 	require.ErrorContains(t, err, `the target "querier" is not supported`)
 }

@@ -172,7 +172,7 @@ func (t *tcpTransport) readPackets(conn net.Conn) error {
 	}
 	addr, err := net.ResolveTCPAddr("tcp", string(from))
 	if err != nil {
-		return fmt.Errorf("the address to answer to is wrong: %w", err)
+		return fmt.Errorf("invalid reply address: %w", err)
 	}
 	for {
 		if err := conn.SetReadDeadline(time.Now().Add(idleReceiver)); err != nil {
@@ -211,7 +211,7 @@ func (t *tcpTransport) WriteTo(b []byte, addr string) (time.Time, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.ctx.Err() != nil {
-		return time.Time{}, errors.New("cannot send a packet: gossip has ended")
+		return time.Time{}, errors.New("cannot send a packet: gossip has stopped")
 	}
 	queue := t.senders[addr]
 	if queue == nil {
@@ -305,12 +305,12 @@ func (t *tcpTransport) dial(addr string, timeout time.Duration, kind byte) (net.
 		secure := tls.Client(conn, cfg)
 		if err := secure.HandshakeContext(ctx); err != nil {
 			_ = conn.Close() // the handshake's error is returned
-			return nil, fmt.Errorf("cannot talk TLS to %s: %w", addr, err)
+			return nil, fmt.Errorf("TLS handshake with %s failed: %w", addr, err)
 		}
 		conn = secure
 	}
 	if !t.track(conn) {
-		return nil, errors.New("gossip has ended")
+		return nil, errors.New("gossip has stopped")
 	}
 	err = conn.SetWriteDeadline(time.Now().Add(timeout))
 	if err == nil {

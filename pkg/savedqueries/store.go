@@ -20,7 +20,7 @@ var (
 	// ErrLimit is returned for a query that is too large, or that is one too many.
 	ErrLimit = errors.New("limit of saved queries exceeded")
 	// ErrNotFound is returned if the tenant has no query of a name.
-	ErrNotFound = errors.New("there is no saved query of this name")
+	ErrNotFound = errors.New("there is no saved query with this name")
 )
 
 // concurrentReads is the number of objects that one listing reads at a time.
@@ -78,7 +78,7 @@ func (s *Store) List(ctx context.Context, tenant string) (queries []Query, warni
 		}
 		q, err := decode(bodies[i])
 		if err != nil {
-			warnings = append(warnings, fmt.Sprintf("the saved query %s is left out: %v", key, err))
+			warnings = append(warnings, fmt.Sprintf("the saved query %s was skipped: %v", key, err))
 			continue
 		}
 		queries = append(queries, q)

@@ -126,7 +126,7 @@ func TestUnreadableObjectsAreNamed(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, queries, 1)
 	require.Len(t, warnings, 2)
-	require.Contains(t, warnings[0], "a/1.json is left out: it is damaged")
+	require.Contains(t, warnings[0], "a/1.json was skipped: it is damaged")
 	require.Contains(t, warnings[1], "it has version 2")
 }
 

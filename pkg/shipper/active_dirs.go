@@ -85,7 +85,7 @@ func (d *activeDirs) readUploader(path string) error {
 	ok := atomicfile.Load(path, d.logger, func(text []byte) error {
 		d.uploaderName = strings.TrimSpace(string(text))
 		if !isPlainName(d.uploaderName) {
-			return fmt.Errorf("%s is no name of an uploader", truncate.Short(string(text)))
+			return fmt.Errorf("%s is not a valid uploader name", truncate.Short(string(text)))
 		}
 		return nil
 	})
@@ -111,7 +111,7 @@ func shortName(name string) string {
 // makeDirectory creates the directory of a table.
 func (d *activeDirs) makeDirectory(table string) error {
 	if err := os.MkdirAll(d.tableDir(table), 0o777); err != nil {
-		return fmt.Errorf("cannot make a directory for an index table: %w", err)
+		return fmt.Errorf("cannot create a directory for an index table: %w", err)
 	}
 	return nil
 }

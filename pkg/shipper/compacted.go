@@ -77,7 +77,7 @@ func (d *activeDirs) parseUploaded(text string) (names []string, err error) {
 		_, _, ok := d.periods.FindTable(table)
 		// The tables of a period that is no longer in the configuration have names of the same kind.
 		if !ok && !isTableName(table) || !isPlainName(file) {
-			err = cmp.Or(err, fmt.Errorf("%s is no index file", truncate.Short(line)))
+			err = cmp.Or(err, fmt.Errorf("%s is not an index file", truncate.Short(line)))
 			continue
 		}
 		names = append(names, filepath.Join(table, file))

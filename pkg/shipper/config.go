@@ -82,11 +82,11 @@ func (c *Config) Validate() error {
 	case c.IngesterID == "":
 		return errors.New("the id of the ingester is empty")
 	case c.UploadInterval <= 0 || c.ShutdownTimeout <= 0:
-		return errors.New("the interval of uploads and the time for the last one must be above zero")
+		return errors.New("the upload interval and the shutdown upload timeout must be positive")
 	case c.IndexCacheValidity < 0 || c.RetainUploaded < 0:
-		return errors.New("index_cache_validity and boltdb_shipper.ingesterdbretainperiod must not be below zero")
+		return errors.New("index_cache_validity and boltdb_shipper.ingesterdbretainperiod must not be negative")
 	case c.SeriesCacheBytes < 0 || c.RowCacheBytes < 0:
-		return errors.New("the bounds of decoded series and of chunk rows must not be below zero")
+		return errors.New("the cache sizes for decoded series and chunk rows must not be negative")
 	}
 	return nil
 }

@@ -72,9 +72,9 @@ func (c *CacheConfig) validate(block string) error {
 	case c.CacheTTL <= 0 || c.ResyncInterval <= 0:
 		return fmt.Errorf("%s.cache_ttl and resync_interval must be above zero", block)
 	case c.CacheBytes < 0 || c.MemoryBytes < 0 || c.QueryReadyDays < 0:
-		return fmt.Errorf("%s: the bound of the cache and query_ready_num_days must not be below zero", block)
+		return fmt.Errorf("%s: the cache size and query_ready_num_days must not be negative", block)
 	case c.MaxOpenFiles < 1 || c.Parallelism < 1:
-		return errors.New("the bounds of open files and parallel downloads must be above zero")
+		return errors.New("the limits on open files and parallel downloads must be above zero")
 	}
 	return nil
 }

@@ -178,7 +178,8 @@ func (m *bucketMarker) lookForMarker(ctx context.Context) error {
 	e.mu.Unlock()
 	switch {
 	case gone && !before:
-		m.logger.Error("object store is empty, unmounted or another one; if that is right, remove the marker file and restart",
+		m.logger.Error("object store is empty, unmounted or was replaced; if this is intended, remove the marker "+
+			"file and restart",
 			"bucket", m.newest.Name(), "marker_file", m.markedPath())
 	case before && !gone:
 		m.logger.Info("object store has its logs again", "bucket", m.newest.Name())

@@ -73,10 +73,11 @@ func encodeNote(before, fresh []upload, since int64, cluster string, lost ...str
 func decodeNote(b []byte) ([]upload, error) {
 	var n uploadNote
 	if err := json.Unmarshal(b, &n); err != nil {
-		return nil, fmt.Errorf("cannot read a note of uploads: %w", err)
+		return nil, fmt.Errorf("cannot read the list of recent uploads: %w", err)
 	}
 	if n.Version != notesVersion {
-		return nil, fmt.Errorf("cannot read a note of uploads: its version is %d, not %d", n.Version, notesVersion)
+		return nil, fmt.Errorf("cannot read the list of recent uploads: its version is %d, expected %d",
+			n.Version, notesVersion)
 	}
 	return n.Files, nil
 }

@@ -123,7 +123,7 @@ func TestUploadNote(t *testing.T) {
 
 	for _, bad := range []string{`{"version":2}`, `{"version":1,"files":[{`, ``} {
 		_, err = decodeNote([]byte(bad))
-		require.ErrorContains(t, err, "cannot read a note of uploads", bad)
+		require.ErrorContains(t, err, "cannot read the list of recent uploads", bad)
 	}
 	got, err = encodeNote(make([]upload, maxNoted), []upload{b}, 0, "")
 	require.NoError(t, err)

@@ -284,7 +284,7 @@ func (t *remoteTable) openCopy(ctx context.Context, f *remoteFile) (openedFile, 
 }
 
 // errBody is wrapped by errors in the body of a response. The retries of objstore do not cover these.
-var errBody = errors.New("the object did not arrive whole")
+var errBody = errors.New("the download was incomplete")
 
 // downloadAttempts bounds the downloads of an object that arrives damaged.
 const downloadAttempts = 3
@@ -324,7 +324,7 @@ func (t *remoteTable) download(ctx context.Context, f *remoteFile) (file openedF
 func (t *remoteTable) fetch(ctx context.Context, f *remoteFile, room *reservation) (openedFile, error) {
 	defer room.release()
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o777); err != nil {
-		return openedFile{}, fmt.Errorf("cannot make a directory for an index table: %w", err)
+		return openedFile{}, fmt.Errorf("cannot create a directory for an index table: %w", err)
 	}
 	temp := f.path + tempSuffix
 	if err := t.receive(ctx, f, temp, room.admit); err != nil {

@@ -17,7 +17,7 @@ import (
 const reserveUnit = 4 << 10
 
 // errNoRoom is returned if the budget of the disk has no room for a copy.
-var errNoRoom = fmt.Errorf("the rest of the disk is kept for the write-ahead log, or it is a tmpfs and caches "+
+var errNoRoom = fmt.Errorf("the rest of the disk is reserved for the write-ahead log, or it is a tmpfs and caches "+
 	"have used their share of the memory: %w", syscall.ENOSPC)
 
 // reservation has the bytes that a running download has taken from the budget of the disk. The size of a copy is not

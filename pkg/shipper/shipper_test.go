@@ -636,7 +636,7 @@ func testPutRefuses(t *testing.T, store string) {
 	s := w.open(w.config())
 	bad := chunkOf("acme", 1, stream(1))
 	bad.Ref.Through = bad.Ref.From - 1
-	require.ErrorContains(t, s.Put(t.Context(), []schema.IndexEntry{bad}), "bounds")
+	require.ErrorContains(t, s.Put(t.Context(), []schema.IndexEntry{bad}), "invalid time range")
 	bad = chunkOf("", 1, stream(1))
 	require.Error(t, s.Put(t.Context(), []schema.IndexEntry{bad}))
 	ctx, cancel := context.WithCancel(t.Context())

@@ -33,7 +33,7 @@ func (h Transferred) Append(b []byte) []byte {
 	return append(decbuf.AppendString(decbuf.AppendString(b, h.Table), h.Name), h.Object...)
 }
 
-var errTransferred = errors.New("cannot read an index file that is handed over")
+var errTransferred = errors.New("cannot read an index file received from a peer")
 
 // ParseTransferred decodes the encoding of Append. The object points into b.
 func ParseTransferred(b []byte) (Transferred, error) {
@@ -84,10 +84,10 @@ func (s *Shipper) TransferIn(h Transferred) error {
 func (u *uploader) transferIn(h Transferred) error {
 	period, day, ok := u.periods.FindTable(h.Table)
 	if !ok {
-		return fmt.Errorf("cannot take over an index file of %q: it is no table of any period", h.Table)
+		return fmt.Errorf("cannot accept an index file of %q: the table does not belong to any schema period", h.Table)
 	}
 	if h.Name == "" || h.Name != filepath.Base(h.Name) || strings.HasPrefix(h.Name, ".") || len(h.Name) > 200 {
-		return fmt.Errorf("cannot take over an index file: its name %.200q is no name", h.Name)
+		return fmt.Errorf("cannot accept an index file: invalid file name %.200q", h.Name)
 	}
 	if err := u.begin(); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (u *uploader) transferIn(h Transferred) error {
 	path := filepath.Join(u.dirs.tableDir(h.Table), h.Name)
 	temp, err := os.CreateTemp(filepath.Dir(path), h.Name+".*"+tempSuffix)
 	if err != nil {
-		return fmt.Errorf("cannot take over an index file: %w", err)
+		return fmt.Errorf("cannot accept an index file: %w", err)
 	}
 	err = errors.Join(temp.Close(), boltindex.Unpack(temp.Name(), bytes.NewReader(h.Object), true))
 	if err == nil {
@@ -111,7 +111,7 @@ func (u *uploader) transferIn(h Transferred) error {
 	}
 	if err != nil {
 		_ = os.Remove(temp.Name()) // The next start removes it if this fails.
-		return fmt.Errorf("cannot take over index file %s of table %s: %w", h.Name, h.Table, err)
+		return fmt.Errorf("cannot accept index file %s of table %s: %w", h.Name, h.Table, err)
 	}
 	f := newLocalFile(u.dirs, period, day, h.Table, h.Name)
 	f.sealed, f.partial = true, true

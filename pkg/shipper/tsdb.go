@@ -122,11 +122,11 @@ func tsdbName(local, uploader string, day int64) string {
 func (f *localFile) marshalTSDB() ([]byte, error) {
 	rows := tsdb.NewRows(&f.dirs.periods[f.period])
 	if err := f.eachRow(rows.Add); err != nil {
-		return nil, fmt.Errorf("cannot make a TSDB index file of table %s: %w", f.table, err)
+		return nil, fmt.Errorf("cannot create a TSDB index file of table %s: %w", f.table, err)
 	}
 	b, err := rows.Index(true)
 	if err != nil {
-		return nil, fmt.Errorf("cannot make a TSDB index file of table %s: %w", f.table, err)
+		return nil, fmt.Errorf("cannot create a TSDB index file of table %s: %w", f.table, err)
 	}
 	if b == nil {
 		return nil, nil

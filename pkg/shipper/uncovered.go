@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/internal/english"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
@@ -26,7 +27,8 @@ type Uncovered struct {
 // String describes the tables for messages.
 func (u Uncovered) String() string {
 	first, last := u.Ends()
-	return fmt.Sprintf("%d index tables in %s, %s to %s (%s to %s)", u.Tables, u.Bucket, first, last, u.First.Format(time.DateOnly), u.Last.Format(time.DateOnly))
+	return fmt.Sprintf("%s in %s, %s to %s (%s to %s)", english.Plural(u.Tables, "index table"), u.Bucket, first, last,
+		u.First.Format(time.DateOnly), u.Last.Format(time.DateOnly))
 }
 
 // Ends returns the keys of the first table and of the last.

@@ -73,8 +73,8 @@ func (x *remoteIndex) warnOfUnreadNotes(ctx context.Context) {
 	if u.lastFailure().IsZero() {
 		return
 	}
-	logql.FetchStatsOf(ctx).Lose(x.recent.bucket.Name() + " does not answer: it has no lines of these days, " +
-		"but tells of index files that were lost or just uploaded")
+	logql.FetchStatsOf(ctx).Lose(x.recent.bucket.Name() + " does not answer: it holds no lines for these days, but " +
+		"it records which index files were lost or recently uploaded")
 	if x.recent.tryNotes(ctx, x.recent.refresh) {
 		x.outdate()
 		u.mu.Lock()

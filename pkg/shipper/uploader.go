@@ -117,7 +117,7 @@ func (u *uploader) split(entries []schema.IndexEntry) (map[tableKey][]headEntry,
 		e := &entries[i]
 		if e.Ref.Through < e.Ref.From || e.Ref.Tenant == "" {
 			key := schema.ChunkKey(e.Ref, schema.Nested)
-			return nil, fmt.Errorf("cannot index chunk %s: bounds or tenant are not valid", key)
+			return nil, fmt.Errorf("cannot index chunk %s: invalid time range or tenant", key)
 		}
 		series := schema.Series{ID: schema.SeriesIDOf(e.Labels), Labels: e.Labels}
 		chunk := schema.ChunkName{

@@ -136,7 +136,8 @@ func (o *blockReads) Read(ctx context.Context, blocks []int, opts logql.ReadOpti
 		}
 	}
 	if len(c.Blocks) != len(o.object.Blocks) {
-		return nil, fmt.Errorf("cannot read chunk %s: it has %d blocks, its skip index %d", o.lc.name.Key(), len(c.Blocks), len(o.object.Blocks))
+		return nil, fmt.Errorf("cannot read chunk %s: it has %d blocks, but its skip index has %d",
+			o.lc.name.Key(), len(c.Blocks), len(o.object.Blocks))
 	}
 	out := *c
 	out.Blocks = make([]chunk.Block, len(blocks))

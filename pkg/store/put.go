@@ -96,10 +96,10 @@ func (s *Store) PutIndex(ctx context.Context, entries []schema.IndexEntry) error
 	}
 	// A directory may hold objects in memory until it is synced. They are durable before their rows are.
 	if err := s.SyncObjects(ctx); err != nil {
-		return fmt.Errorf("cannot index %d chunks: %w", len(entries), err)
+		return fmt.Errorf("cannot index chunks (%d in the batch): %w", len(entries), err)
 	}
 	if err := s.deps.Index.Put(ctx, entries); err != nil {
-		return fmt.Errorf("cannot index %d chunks: %w", len(entries), err)
+		return fmt.Errorf("cannot index chunks (%d in the batch): %w", len(entries), err)
 	}
 	return nil
 }

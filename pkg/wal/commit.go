@@ -155,7 +155,7 @@ func (l *Log) writeGroup(group []*waiter) error {
 	}
 	if cut := l.file.Truncate(at.Offset); cut != nil {
 		// The rest of the file is undefined, so the next record begins a new segment.
-		err = errors.Join(err, fmt.Errorf("cannot cut back a failed write: %w", cut))
+		err = errors.Join(err, fmt.Errorf("cannot roll back a failed write: %w", cut))
 		_ = l.file.Close()
 		l.file = nil
 		l.mu.Lock()

@@ -92,10 +92,10 @@ func (d *Identity) continueLocked() error {
 
 	d.state.note = last.note // It describes the records that are left, too.
 	if !slices.EqualFunc(d.logs, last.extents, (*Log).has) {
-		return errors.New("segments are missing or shorter than the last run has left them")
+		return errors.New("segments are missing or shorter than at the end of the last run")
 	}
 	if last.place != 0 && last.place != d.place() {
-		return errors.New("the log was not closed, and it is a copy or the machine has restarted since")
+		return errors.New("the WAL was not closed cleanly, and it is a copy or the machine has since restarted")
 	}
 
 	d.state = last
@@ -196,7 +196,7 @@ func (d *Identity) Seal() {
 		err = errors.Join(err, l.makeDurable())
 	}
 	if err != nil {
-		d.cfg.Log.Warn("cannot sync the WAL, it counts as open until the shutdown ends", "err", err)
+		d.cfg.Log.Warn("cannot sync the WAL, it is not marked as cleanly closed until shutdown completes", "err", err)
 		return
 	}
 	d.update(func() { d.state.place, d.sealed = 0, true })

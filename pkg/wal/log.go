@@ -47,7 +47,8 @@ func (c Config) Validate() error {
 		return errors.New("the write-ahead log needs a directory")
 	}
 	if c.SegmentSize < 4096 {
-		return fmt.Errorf("a segment size of %d bytes is too small for the write-ahead log, the least is 4096", c.SegmentSize)
+		return fmt.Errorf("a segment size of %d bytes is too small for the write-ahead log, the minimum is 4096",
+			c.SegmentSize)
 	}
 	return nil
 }
@@ -192,7 +193,7 @@ func (l *Log) repair() error {
 		return nil
 	}
 	if err := l.fs.Truncate(tail.File, tail.Offset); err != nil {
-		return fmt.Errorf("cannot cut the torn tail of %s: %w", tail.File, err)
+		return fmt.Errorf("cannot truncate the incomplete record at the end of %s: %w", tail.File, err)
 	}
 	last.size = tail.Offset
 	l.repairs = append(l.repairs, tail)

@@ -66,7 +66,7 @@ func decodeSegmentHeader(b []byte, n uint64) (salts [2]uint32, reason string) {
 	case crc32.Checksum(b[:24], castagnoli) != binary.LittleEndian.Uint32(b[24:]):
 		reason = "the checksum of the segment's header does not match"
 	case binary.LittleEndian.Uint64(b[8:]) != n:
-		reason = fmt.Sprintf("the header names segment %d", binary.LittleEndian.Uint64(b[8:]))
+		reason = fmt.Sprintf("the header belongs to segment %d", binary.LittleEndian.Uint64(b[8:]))
 	}
 	return salts, reason
 }

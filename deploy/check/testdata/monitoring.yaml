@@ -298,16 +298,16 @@ spec:
           for: 1m
           labels: {severity: warning}
           annotations:
-            summary: The member {{ $labels.member }} does not answer the others
-            description: Pushes and queries go on, with the next members in its place. Start it again; after some minutes the others forget it.
+            summary: The member {{ $labels.member }} is not responding to its peers
+            description: Other members are handling its pushes and queries. Restart it; after some minutes its peers remove it from the ring.
         # up is Prometheus' own: it goes on when the others have forgotten the member.
         - alert: LogstoreMemberDown
           expr: up == 0 and on (namespace, job) group by (namespace, job) (max_over_time(logstore_ring_member_up[1d]))
           for: 3m
           labels: {severity: warning}
           annotations:
-            summary: Prometheus does not reach {{ or $labels.pod $labels.instance }}
-            description: The process is not there, hangs, or is cut off. Look at its log. A member that was removed for good should leave Prometheus' targets.
+            summary: Prometheus cannot scrape {{ or $labels.pod $labels.instance }}
+            description: The process is down, hung or unreachable. Check its log. If the member was removed permanently, remove it from Prometheus' targets.
         - alert: LogstoreDegradedWrites
           expr: sum by (namespace) (rate(logstore_distributor_degraded_writes_total[5m])) > 0
           for: 5m
@@ -315,42 +315,42 @@ spec:
           annotations:
             summary: Streams are stored with fewer copies than configured
             description: >-
-              Too few members are healthy for the replication factor. A disk that is lost now loses what is not flushed yet. Bring members back.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
+              Too few members are healthy for the replication factor. If a disk fails now, its unflushed lines may be lost. Bring members back.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
         - alert: LogstoreIncompleteReads
           expr: sum by (namespace) (rate(logstore_querier_incomplete_reads_total[5m])) > 0
           for: 2m
           labels: {severity: critical}
           annotations:
-            summary: Answers may lack lines of members that do not answer
+            summary: Query results may be missing lines from unresponsive members
             description: >-
-              More members are down than there are spare replicas, or a member is silent or refuses calls. The lines come back with it.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
+              More members are down than there are spare replicas, or a member is unresponsive or rejects calls. The lines reappear when it recovers.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
         - alert: LogstoreSplitByLabel
           expr: max by (namespace) (logstore_ring_foreign_cluster_labels) > 0
           for: 5m
           labels: {severity: critical}
           annotations:
-            summary: Somebody gossips with another cluster label
-            description: If it is a member of this cluster, the cluster is in two halves. /memberlist names both labels. Set memberlist.cluster_label to the same on all members.
+            summary: Received gossip with a different cluster label
+            description: If it is a member of this cluster, the cluster is split. /memberlist shows both labels. Set memberlist.cluster_label to the same value on all members.
         - alert: LogstoreFlushFailing
           expr: sum by (namespace, pod) (rate(loki_ingester_chunks_flush_failures_total[10m])) > 0
           for: 15m
           labels: {severity: warning}
           annotations:
             summary: Chunks cannot be stored in the bucket
-            description: They stay in memory and in the write-ahead log and are tried again. When memory is full, pushes are refused with 503. Look at the bucket and its credentials.
+            description: They stay in memory and in the write-ahead log and are tried again. When memory is full, pushes are refused with 503. Check the bucket and its credentials.
         - alert: LogstoreMemoryNearlyFull
           expr: logstore_ingester_memory_bytes / logstore_ingester_memory_limit_bytes > 0.9
           for: 10m
           labels: {severity: warning}
           annotations:
             summary: The ingester's memory is {{ $value | humanizePercentage }} full
-            description: Over the limit pushes are refused with 503 and clients wait. Give more memory or more members, or look why flushes are slow.
+            description: Over the limit pushes are refused with 503 and clients wait. Add memory or members, or find out why flushes are slow.
         - alert: LogstoreDiskFull
           expr: increase(loki_ingester_wal_disk_full_failures_total[10m]) > 0
           labels: {severity: critical}
           annotations:
             summary: The disk of the write-ahead log is full
-            description: This member refuses pushes; the others take them. Queries go on. Free space or enlarge the volume.
+            description: This member refuses pushes; the others accept them. Queries still work. Free space or enlarge the volume.
         - alert: LogstoreRequestErrors
           expr: sum by (namespace, route) (rate(loki_request_duration_seconds_count{status_code=~"5.."}[5m])) / sum by (namespace, route) (rate(loki_request_duration_seconds_count[5m])) > 0.05
           for: 10m
@@ -367,32 +367,32 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: Damaged data was found
-            description: The log names the object or file. Run logstore check over the bucket; logstore rebuild-index makes index files anew.
+            description: The log names the object or file. Run logstore check over the bucket; logstore rebuild-index rebuilds index files.
         - alert: LogstoreDamagedObjects
           expr: max by (namespace) (logstore_compactor_damaged_objects) > 0
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} object(s) in the bucket are damaged and were quarantined"
-            description: Everything else goes on. /compactor/status names them. An index file is made anew by logstore rebuild-index -write -replace; the others can be removed once somebody has looked at them.
+            description: The store keeps working. /compactor/status lists the objects. Rebuild index files with logstore rebuild-index -write -replace; other objects can be removed after inspection.
         - alert: LogstoreClockOff
           expr: abs(logstore_compactor_clock_skew_seconds) > 300
           labels: {severity: critical}
           annotations:
             summary: The clocks of a member and of the object store disagree
-            description: Nothing is compacted, deleted or expired until they agree. Look at the time service of the machine.
+            description: Nothing is compacted, deleted or expired until they agree. Check the machine's time synchronization (NTP).
         - alert: LogstoreIndexNotUploaded
           expr: min_over_time(logstore_index_files_not_uploaded[1h]) > 8
           labels: {severity: warning}
           annotations:
             summary: Index files have not been uploaded for an hour
-            description: The other members do not see what this one flushed, except by asking it. Look at the bucket and its credentials.
+            description: The other members do not see what this one flushed, except by asking it. Check the bucket and its credentials.
         - alert: LogstoreCacheDown
           expr: logstore_cache_breaker_open > 0
           for: 15m
           labels: {severity: info}
           annotations:
             summary: A cache does not answer
-            description: Queries go on without it, slower.
+            description: Queries still work without it, but more slowly.
         - alert: LogstoreDiskNearlyFull
           expr: max by (namespace, pod, instance) (loki_ingester_wal_disk_usage_percent) > 0.8
           for: 10m
@@ -405,7 +405,7 @@ spec:
           for: 1h
           labels: {severity: warning}
           annotations:
-            summary: No pass of the compactor has succeeded for an hour
+            summary: No compactor run has succeeded for an hour
             description: Queries become slower, and nothing is deleted. /compactor/status of the member where loki_compactor_running is 1 has the error.
         - alert: LogstoreCompactorBehind
           expr: max by (namespace, work) (logstore_compactor_lag_seconds{work="index"} > 3600 or logstore_compactor_lag_seconds{work="skip_indexes"} > 43200)
@@ -422,20 +422,20 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: Retention fails
-            description: Old logs and those of delete requests stay. /compactor/status has the error.
+            description: Expired logs and lines matched by delete requests are not being removed. /compactor/status has the error.
         - alert: LogstoreLogsAboutToExpire
           expr: max by (namespace, tenant) (logstore_retention_pending_bytes) > 0
           labels: {severity: warning}
           annotations:
-            summary: A changed retention or a size bound is about to delete {{ $value | humanize1024 }}B of the logs of {{ $labels.tenant }}
-            description: The page Operate and /compactor/status say which days, and when. If this is a mistake, correct the settings.
+            summary: A changed retention or a size limit is about to delete {{ $value | humanize1024 }}B of the logs of {{ $labels.tenant }}
+            description: The Operate page and /compactor/status say which days, and when. If this is a mistake, correct the settings.
         - alert: LogstoreRetentionConflict
           expr: max by (namespace) (logstore_retention_conflicting_clusters) > 0
           for: 30m
           labels: {severity: warning}
           annotations:
             summary: Another cluster uses the same bucket with another retention
-            description: The longer retention holds for both. The page Operate and /compactor/status name the other cluster.
+            description: The longer retention applies to both. The Operate page and /compactor/status name the other cluster.
         - alert: LogstoreRulesFailing
           expr: >-
             sum by (namespace, pod, instance, user, rule_group) (logstore_ruler_failing_rules) > 0
@@ -459,14 +459,14 @@ spec:
           for: 5m
           labels: {severity: critical}
           annotations:
-            summary: An Alertmanager does not take the alerts of {{ or $labels.pod $labels.instance }}
+            summary: An Alertmanager is not accepting alerts from {{ or $labels.pod $labels.instance }}
             description: Alerts about logs may reach nobody. The log names the Alertmanager and its answer.
         - alert: LogstoreCertificateExpires
           expr: min by (namespace, pod, instance, of) (logstore_tls_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
           labels: {severity: warning}
           annotations:
-            summary: The {{ $labels.of }} certificate of {{ or $labels.pod $labels.instance }} ends in {{ $value | humanizeDuration }}
-            description: Replace its files. They are read again by themselves.
+            summary: The {{ $labels.of }} certificate of {{ or $labels.pod $labels.instance }} expires in {{ $value | humanizeDuration }}
+            description: Replace the certificate files. They are reloaded automatically.
         - alert: LogstoreFileNotReloaded
           expr: min by (namespace, pod, instance) (logstore_auth_last_reload_successful) == 0 or min by (namespace, pod, instance) (logstore_tls_last_reload_successful) == 0 or min by (namespace, pod, instance) (logstore_ingest_rules_last_reload_successful) == 0
           for: 5m
@@ -480,7 +480,7 @@ spec:
           labels: {severity: info}
           annotations:
             summary: "Lines of {{ $labels.tenant }} are refused: {{ $labels.reason }}"
-            description: The tenant has reached a limit, or sends what cannot be stored. Its clients are told.
+            description: The tenant has reached a limit, or is sending invalid data. Its clients receive an error.
 ---
 # Source: logstore/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1

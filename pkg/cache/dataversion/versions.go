@@ -72,7 +72,7 @@ func (v *Versions) Hash(first, last int64) uint64 {
 	return math.MaxUint64
 }
 
-var errState = errors.New("not the state of a member")
+var errState = errors.New("invalid cache version data from a member")
 
 // Append appends the state to b, as members send it to each other.
 func (s *State) Append(b []byte) []byte {

@@ -42,7 +42,7 @@ func (l *Ledger) load() {
 		if err := json.Unmarshal(text, &f); err != nil || f.Version == fileVersion {
 			return err
 		}
-		return fmt.Errorf("its version is %d, not %d", f.Version, fileVersion)
+		return fmt.Errorf("its version is %d, expected %d", f.Version, fileVersion)
 	}) {
 		return
 	}

@@ -100,8 +100,8 @@ func (l *Ledger) Missing() []MissingMember {
 }
 
 var missingDesc = prometheus.NewDesc("logstore_ring_member_causes_warnings",
-	"A member whose lines queries go without: 1 if it causes warnings, else 0. The page /ring says what to do, "+
-		"such as POST /ring?forget=MEMBER.",
+	"A member whose lines are unavailable to queries: 1 if it causes warnings, else 0. The page /ring says what to "+
+		"do, such as POST /ring?forget=MEMBER.",
 	[]string{"member", "state"}, nil)
 
 // Describe implements prometheus.Collector.

@@ -15,7 +15,7 @@ const (
 	heartbeatPeriod = 5 * time.Minute
 )
 
-var errNotListed = errors.New("the object store has taken the record of this member, but does not list it yet")
+var errNotListed = errors.New("the object store has accepted the record of this member, but does not list it yet")
 
 // publication is the state of this member's record. It belongs to the runs of Ledger.publishing.
 type publication struct {

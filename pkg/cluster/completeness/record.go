@@ -96,7 +96,7 @@ func parseRecord(key string, text []byte) (*record, error) {
 	case err != nil:
 		return nil, err
 	case r.Version != recordVersion:
-		return nil, fmt.Errorf("its version is %d, not %d", r.Version, recordVersion)
+		return nil, fmt.Errorf("its version is %d, expected %d", r.Version, recordVersion)
 	case r.key() != key:
 		return nil, fmt.Errorf("its content belongs to the key %s", r.key())
 	}

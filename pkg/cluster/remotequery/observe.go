@@ -63,7 +63,7 @@ func (q *pushQueue) close() {
 }
 
 // errBehind ends the stream of a reader that is too slow.
-var errBehind = errors.New("the reader does not keep up with the pushes")
+var errBehind = errors.New("the tail cannot keep up with incoming lines")
 
 // ServeObserve streams the pushes of a tenant to other members. observe must call fn for each stored push until cancel
 // is called; fn does not block and retains nothing.

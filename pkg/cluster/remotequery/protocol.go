@@ -70,7 +70,7 @@ type decoder struct {
 func newDecoder(b []byte) *decoder {
 	d := &decoder{Buf: decbuf.Buf{B: b}}
 	if v := d.Byte(); !d.Failed() && v != formatVersion {
-		d.Fail(fmt.Sprintf("version %d is not known here", v))
+		d.Fail(fmt.Sprintf("unsupported version %d", v))
 	}
 	return d
 }

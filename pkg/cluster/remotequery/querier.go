@@ -97,7 +97,7 @@ func (q *Querier) selectBy(ctx context.Context, name, tenant string, req []byte)
 			q.takeHeader(ctx, messages.Header())
 		}
 		if errors.Is(err, io.EOF) {
-			err = fmt.Errorf("%w: the selection ends early", errMessage)
+			err = fmt.Errorf("%w: the response is truncated", errMessage)
 		}
 		if err == nil {
 			err = r.message(b)

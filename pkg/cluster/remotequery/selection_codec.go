@@ -77,7 +77,7 @@ func (d *decoder) labels() labels.Labels {
 	for i := range n {
 		name, value := d.borrowedText(), d.borrowedText() // Labels copies them.
 		if i > 0 && name <= last && !d.Failed() {
-			d.Fail("labels do not ascend")
+			d.Fail("labels are not sorted")
 		}
 		if d.Failed() {
 			return labels.EmptyLabels()

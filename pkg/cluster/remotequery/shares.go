@@ -110,7 +110,7 @@ func ReadShare(d *decbuf.Buf) *logql.Share {
 		share.Hashes = append(share.Hashes, d.Le32())
 	}
 	if !slices.IsSorted(share.Hashes) {
-		d.Fail("the hashes of a share are not in order")
+		d.Fail("the hash range of a query shard is invalid")
 	}
 	return share
 }

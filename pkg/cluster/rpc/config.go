@@ -97,7 +97,7 @@ func (c Config) Validate() error {
 		}
 	}
 	if c.Client.PingPeriod <= 0 || c.Client.PingTimeout <= 0 || c.Client.Cleanup <= 0 || c.MaxMessage <= 0 {
-		errs = append(errs, errors.New("periods and time-outs of the member pool must be positive"))
+		errs = append(errs, errors.New("periods and timeouts of the member pool must be positive"))
 	}
 	switch c.Client.Compression {
 	case "", "gzip", "snappy":

@@ -28,7 +28,7 @@ type decoder struct{ decbuf.Buf }
 func newDecoder(b []byte) *decoder {
 	d := &decoder{decbuf.Buf{B: b}}
 	if v := d.Byte(); !d.Failed() && v != formatVersion {
-		d.Fail(fmt.Sprintf("version %d is not known here", v))
+		d.Fail(fmt.Sprintf("unsupported version %d", v))
 	}
 	return d
 }
@@ -129,7 +129,7 @@ func (p *pushDecoder) run(d *decoder, withMetadata bool) {
 		p.entries = append(p.entries, e)
 	}
 	if got.Entries != r.Entries || r.Entries == 0 || got.Size != r.Size || got.Oldest != r.Oldest || got.Newest != r.Newest {
-		d.Fail("a run is not what its head says")
+		d.Fail("a batch of entries does not match its header")
 		return
 	}
 	p.runs = append(p.runs, r)

@@ -20,7 +20,7 @@ var (
 	// ErrUnreachable is wrapped by errors of calls that did not reach the member, or whose connection broke.
 	ErrUnreachable = errors.New("member cannot be reached")
 	// ErrUnknown is wrapped if the member has no handler of that name: it may run another version.
-	ErrUnknown = errors.New("member does not know the call")
+	ErrUnknown = errors.New("member does not support the call")
 	// ErrCluster is wrapped if the member is of another cluster.
 	ErrCluster = errors.New("member of another cluster")
 	// ErrSecret is returned if the caller does not send the member's secret.

@@ -72,7 +72,7 @@ func (codec) Unmarshal(data mem.BufferSlice, v any) error {
 		f.in = append(f.in, b...)
 	}
 	if head {
-		return fmt.Errorf("%w: it has no head", errFrame)
+		return fmt.Errorf("%w: the header is missing", errFrame)
 	}
 	return nil
 }

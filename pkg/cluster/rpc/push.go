@@ -32,7 +32,7 @@ const (
 const maxInflight = 64 << 20
 
 // ErrBusy is wrapped by errors of pushes to a member with too many unanswered ones.
-var ErrBusy = fmt.Errorf("%w: too many bytes are on their way to it", writeapi.ErrUnavailable)
+var ErrBusy = fmt.Errorf("%w: too many bytes are already in flight to it", writeapi.ErrUnavailable)
 
 // EncodePush returns the message that stores streams, which must be less than 4 GiB. It retains nothing of the streams.
 func EncodePush(streams []*writeapi.Stream) []byte {
@@ -187,7 +187,7 @@ func readRejections(b []byte) (*writeapi.RejectedError, error) {
 		r := writeapi.Rejection{Stream: d.int(), Kind: writeapi.RejectionKind(d.Byte()), Entries: d.int(), Bytes: d.int(), Total: d.int(), Limit: d.int()}
 		n := d.int()
 		if n > writeapi.MaxRejectedEntries {
-			d.Fail("too many entries are named")
+			d.Fail("the response lists too many entries")
 		}
 		for ; n > 0 && !d.Failed(); n-- {
 			r.First = append(r.First, writeapi.RejectedEntry{Timestamp: d.Varint(), Oldest: d.Varint(), Bytes: d.int()})

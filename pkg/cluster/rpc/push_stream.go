@@ -315,7 +315,7 @@ func (l *pushStream) answered(c *pushStreamConn, answer []byte) error {
 	batch, known := c.batches[number]
 	if !known {
 		l.mu.Unlock()
-		return fmt.Errorf("%w: an answer to nothing", errFrame)
+		return fmt.Errorf("%w: received a response without a request", errFrame)
 	}
 	for _, o := range batch {
 		o.outcome = readOutcome(d, l.peer.addr)

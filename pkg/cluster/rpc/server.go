@@ -161,7 +161,8 @@ func (s *Server) refuseForeign(method string) error {
 func (s *Server) run(ctx context.Context, name string, stream grpc.ServerStream) error {
 	md, _ := metadata.FromIncomingContext(ctx)
 	if theirs := md.Get(headerCluster); !s.cfg.sameCluster(theirs) {
-		return fmt.Errorf("%w: this one is of %q, the caller of %q", ErrCluster, s.cfg.Cluster, strings.Join(theirs, ", "))
+		return fmt.Errorf("%w: this member belongs to %q, the caller to %q",
+			ErrCluster, s.cfg.Cluster, strings.Join(theirs, ", "))
 	}
 	if !s.cfg.acceptsSecret(md.Get(headerSecret)) {
 		return ErrSecret

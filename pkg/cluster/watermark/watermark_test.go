@@ -154,7 +154,7 @@ func TestBarrier(t *testing.T) {
 		}, "", "forget=x"},
 		"a member hands lines over": {func(c *testCluster) {
 			during(c.members[1], c.members[1].HandOver)
-		}, "end end end flush flush", "given lines to peers"},
+		}, "end end end flush flush", "handed lines over to peers"},
 		"a member restarts": {func(c *testCluster) {
 			during(c.members[0], func() { c.change(func() { c.ring[1].Incarnation = 7 }) })
 		}, whole, "1 has just started"},
@@ -178,7 +178,7 @@ func TestIndexBarrier(t *testing.T) {
 	require.NoError(t, c.members[0].IndexBarrier(t.Context(), time.Hour))
 	c.change(func() { require.Equal(t, slices.Repeat([]string{"upload"}, 3), c.events) })
 	c.members[1].HandOver()
-	require.ErrorContains(t, c.members[0].IndexBarrier(t.Context(), time.Hour), "given lines to peers")
+	require.ErrorContains(t, c.members[0].IndexBarrier(t.Context(), time.Hour), "handed lines over to peers")
 }
 
 // TestWatermark checks that flushed lines count only once the index files of that time are uploaded, even if there is

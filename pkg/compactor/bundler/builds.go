@@ -36,7 +36,7 @@ func (p *pass) buildAll(ctx context.Context) error {
 				continue
 			}
 			if err := p.buildTable(ctx, t, n); err != nil {
-				errs = append(errs, fmt.Errorf("cannot make the skip indexes of table %s: %w", t.Name, err))
+				errs = append(errs, fmt.Errorf("cannot build the skip indexes of table %s: %w", t.Name, err))
 			}
 		}
 	}

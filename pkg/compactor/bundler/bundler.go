@@ -224,7 +224,7 @@ func (p *pass) tables(ctx context.Context) error {
 		return nil
 	}
 	if err := os.MkdirAll(p.Bucket.Dir, 0o777); err != nil {
-		return fmt.Errorf("cannot make room for index files: %w", err)
+		return fmt.Errorf("cannot create a working directory for index files: %w", err)
 	}
 	var errs []error
 	for _, t := range slices.Backward(p.open) {
@@ -235,7 +235,7 @@ func (p *pass) tables(ctx context.Context) error {
 			continue
 		}
 		if err := p.table(ctx, t); err != nil {
-			errs = append(errs, fmt.Errorf("cannot make the skip indexes of table %s: %w", t.Name, err))
+			errs = append(errs, fmt.Errorf("cannot build the skip indexes of table %s: %w", t.Name, err))
 		}
 	}
 	errs = append(errs, p.buildAll(ctx), p.copyAll(ctx))

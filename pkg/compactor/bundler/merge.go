@@ -66,7 +66,7 @@ func (s *Bundler) Merge(ctx context.Context, task *Task) (Result, error) {
 	for i := range task.Sources {
 		b := &task.Sources[i]
 		if b.Tenant != task.Tenant || b.Size < 0 || !strings.HasPrefix(b.State, skipstore.BundleVersions) {
-			return Result{}, fmt.Errorf("cannot merge bundle %s: it is of another tenant or version", b.ID())
+			return Result{}, fmt.Errorf("cannot merge bundle %s: it belongs to another tenant or version", b.ID())
 		}
 		size += b.Size
 	}

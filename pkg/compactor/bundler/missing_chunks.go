@@ -40,7 +40,7 @@ const (
 )
 
 // errProbe marks a failed read. It says nothing about the chunks, and so is no failed erasure.
-var errProbe = errors.New("cannot tell whether copied chunks exist")
+var errProbe = errors.New("cannot check whether the originals of copied chunks still exist")
 
 // tenantBucket identifies the objects of a tenant in one bucket.
 type tenantBucket struct {

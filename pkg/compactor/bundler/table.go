@@ -73,7 +73,7 @@ func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
 		p.awaitsCopies[t.Name] = t.noteKey(t.hash)
 	} else if err == nil && finished {
 		if err = unlessRefused(t.index.Put(ctx, t.noteKey(t.hash), []byte(noteBody))); err != nil {
-			err = fmt.Errorf("cannot note that it has all skip indexes: %w", err)
+			err = fmt.Errorf("cannot record that the table's skip indexes are complete: %w", err)
 		}
 	}
 	if err == nil && len(outcomes) == len(jobs) {

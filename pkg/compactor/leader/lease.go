@@ -59,7 +59,7 @@ func (l *Lock) renew(ctx context.Context) error {
 		return fmt.Errorf("cannot read the compactor's lock: %w", err)
 	}
 	if fence < l.currentFence() {
-		return fmt.Errorf("the listing of %s lacks the compactor's lock", lockPrefix)
+		return fmt.Errorf("the compactor's lock is missing from the listing of %s", lockPrefix)
 	}
 	if !l.isOwn(newest, fence) {
 		l.lose()

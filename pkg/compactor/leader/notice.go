@@ -180,7 +180,7 @@ func listNotices(
 		case err != nil:
 			return nil, false, err
 		case json.Unmarshal(body, n) != nil || n.Version < noticeVersion || len(n.Chunks)%hashSize != 0:
-			n.damage = fmt.Errorf("%w: it is no notice", objstore.ErrDamaged)
+			n.damage = fmt.Errorf("%w: it is not a valid compactor notice", objstore.ErrDamaged)
 		default:
 			known[n.key] = n
 		}

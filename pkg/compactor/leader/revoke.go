@@ -36,7 +36,7 @@ func (l *Lock) revoke(ctx context.Context, upload *Notice) (*Notice, error) {
 			return nil, err
 		}
 		if current != nil && len(missing) == len(files) {
-			l.deps.Logger.Warn("upload of an earlier pass unfinished, index files revoked",
+			l.deps.Logger.Warn("an earlier compaction did not finish its upload, index files revoked",
 				"files", len(files), "key", files[0])
 			return current, upload.Remove(ctx)
 		}
@@ -77,7 +77,7 @@ func (l *Lock) removeLate(ctx context.Context, b objstore.Bucket, key string) er
 	if err := b.Delete(ctx, key); err != nil {
 		return fmt.Errorf("cannot remove a revoked index file: %w", err)
 	}
-	l.deps.Logger.Warn("index file of an ended pass arrived late, deleted", "key", key)
+	l.deps.Logger.Warn("index file arrived after its compaction had ended, deleted", "key", key)
 	return nil
 }
 

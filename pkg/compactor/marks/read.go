@@ -31,7 +31,7 @@ func (o Object) Read(ctx context.Context) (chunks []Mark, err error) {
 		chunks, err = parseMarks(body)
 	}
 	if err != nil {
-		return chunks, fmt.Errorf("cannot read marks %s: %w", o.Key, err)
+		return chunks, fmt.Errorf("cannot read deletion marks %s: %w", o.Key, err)
 	}
 	return chunks, nil
 }
@@ -55,7 +55,7 @@ func parseMarks(body []byte) (chunks []Mark, err error) {
 		id, ok := schema.ParseSeriesID([]byte(series))
 		name, err := schema.ParseChunkKey(chunkKey)
 		if !ok || err != nil {
-			return chunks, damaged(fmt.Sprintf("line %d is %q", len(chunks)+1, line))
+			return chunks, damaged(fmt.Sprintf("line %d is invalid: %q", len(chunks)+1, line))
 		}
 		chunks = append(chunks, Mark{id, name})
 	}

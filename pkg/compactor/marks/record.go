@@ -72,7 +72,7 @@ func parseRecord(body []byte) ([]ExpiredChunk, error) {
 	}
 	r := bufio.NewReader(zr)
 	if header, _ := r.ReadString('\n'); header != recordHeader {
-		return nil, fmt.Errorf("%w: it is no expiry record of version 1", objstore.ErrDamaged)
+		return nil, fmt.Errorf("%w: it is not an expiry record of version 1", objstore.ErrDamaged)
 	}
 
 	var chunks []ExpiredChunk

@@ -98,7 +98,7 @@ func (w *Writer) Finish(ctx context.Context) error {
 			}
 		}
 		if err := w.bucket.Put(ctx, o.Key, p.marks.Bytes()); err != nil {
-			return fmt.Errorf("cannot write marks: %w", err)
+			return fmt.Errorf("cannot write deletion marks: %w", err)
 		}
 		w.keys = append(w.keys, o.Key)
 	}

@@ -26,7 +26,7 @@ func (b *Buckets) Other(name, like string) (store.ObjectStore, error) {
 		return store.ObjectStore{}, fmt.Errorf("cannot open %s: %w", name, err)
 	}
 	if bucket.Name() != name {
-		return store.ObjectStore{}, fmt.Errorf("the settings of %s do not lead to %s", where.Block, name)
+		return store.ObjectStore{}, fmt.Errorf("the settings of %s do not point to %s", where.Block, name)
 	}
 	return store.ObjectStore{
 		Bucket:         bucket,

@@ -36,7 +36,7 @@ storage_config:
 		"a directory":      {name: "filesystem " + dir + " under prod/"},
 		"no directory":     {name: "filesystem " + filepath.Join(dir, "gone"), failure: "no such file"},
 		"another kind":     {name: "gcs logs", failure: "storage_config.aws has no credentials for gcs logs"},
-		"no endpoint":      {name: "s3 logs", failure: "do not lead to s3 logs"},
+		"no endpoint":      {name: "s3 logs", failure: "do not point to s3 logs"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			b, err := New(setup.Config, slog.New(slog.DiscardHandler), prometheus.NewRegistry())

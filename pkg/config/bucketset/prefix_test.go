@@ -52,7 +52,7 @@ func TestStoragePrefix(t *testing.T) {
 			require.NoError(t, rules.Put(t.Context(), "r", []byte("x")))
 			require.FileExists(t, "b/"+c.rules)
 
-			require.Equal(t, strings.HasPrefix(name, "former"), strings.Contains(log.String(), "former prefix"))
+			require.Equal(t, strings.HasPrefix(name, "former"), strings.Contains(log.String(), "former object prefix"))
 			require.NoError(t, buckets.Close())
 		})
 	}

@@ -41,7 +41,7 @@ func hostOf(addr string) error {
 	if addr == "" || isAddress(host) || isName(host) {
 		return nil
 	}
-	return fmt.Errorf("%q is neither a name nor an IP address", addr)
+	return fmt.Errorf("%q is neither a host name nor an IP address", addr)
 }
 
 // socket is a host and a port on which the process listens, with the keys that set them.
@@ -104,7 +104,7 @@ func (s *Settings) checkSockets(machine Host) error {
 		case sockets[j].hostKey == one.hostKey:
 			errs.Add(s.cfg.Errorf(one.hostKey, fmt.Errorf("%q and %q overlap: keep one", sockets[j].host, one.host)))
 		default:
-			err := fmt.Errorf("port %d is %s, too: choose another one", one.port, sockets[j].portKey)
+			err := fmt.Errorf("port %d is already used by %s: choose another one", one.port, sockets[j].portKey)
 			errs.Add(s.cfg.Errorf(one.portKey, err))
 		}
 	}
@@ -123,7 +123,7 @@ func listenable(host string, lookup func(ctx context.Context, name string) ([]st
 		return err
 	}
 	if !isName(host) {
-		return fmt.Errorf("%q is no IP address: write the address without port and brackets", host)
+		return fmt.Errorf("%q is not an IP address: write the address without port and brackets", host)
 	}
 	if lookup == nil {
 		lookup = net.DefaultResolver.LookupHost
@@ -131,8 +131,8 @@ func listenable(host string, lookup func(ctx context.Context, name string) ([]st
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	if _, err := lookup(ctx, host); err != nil {
-		return fmt.Errorf("%q is no IP address, and no name that has one: write an address of this machine, "+
-			"or 0.0.0.0 for all of them (%w)", host, err)
+		return fmt.Errorf("%q is not an IP address or a resolvable host name: use an address of this machine, or "+
+			"0.0.0.0 for all of them (%w)", host, err)
 	}
 	return nil
 }

@@ -30,14 +30,14 @@ func TestListenHosts(t *testing.T) {
 			"0.0.0.0":        "",
 			"::1":            "",
 			"localhost":      "",
-			"eth0":           "no name that has one",
-			"not-an-address": "no name that has one",
+			"eth0":           "or a resolvable host name",
+			"not-an-address": "or a resolvable host name",
 			"127.0.0.1:7946": "without port and brackets",
 			"[::1]":          "without port and brackets",
-			"127.0.0.256":    "neither a name nor an IP address",
-			"127.0.0":        "neither a name nor an IP address",
-			"127.0.0.0/8":    "neither a name nor an IP address",
-			"${POD_IP}":      "neither a name nor an IP address",
+			"127.0.0.256":    "neither a host name nor an IP address",
+			"127.0.0":        "neither a host name nor an IP address",
+			"127.0.0.0/8":    "neither a host name nor an IP address",
+			"${POD_IP}":      "neither a host name nor an IP address",
 		} {
 			args := []string{"-common.path-prefix=" + t.TempDir(), "-memberlist.join=127.0.0.1", flag + value}
 			setup, err := config.Load(args, os.LookupEnv)
@@ -75,13 +75,13 @@ func TestVerifySockets(t *testing.T) {
 	const join, bind = "-memberlist.join=127.0.0.1 ", "-memberlist.bind-addr="
 	const apart = "-server.http-listen-address=127.0.0.1 -server.grpc-listen-address=127.0.0.2 "
 	for args, want := range map[string]string{
-		bind + "${POD_IP}":                                      "neither a name nor an IP address",
+		bind + "${POD_IP}":                                      "neither a host name nor an IP address",
 		join + bind + "127.0.0.1,::1":                           "",
 		join + bind + "127.0.0.1,127.0.0.1":                     "overlap",
 		join + bind + "0.0.0.0,::":                              "overlap",
-		join + "-memberlist.bind-port=3100":                     "port 3100 is server.http_listen_port, too",
+		join + "-memberlist.bind-port=3100":                     "port 3100 is already used by server.http_listen_port",
 		"-memberlist.bind-port=3100":                            "",
-		"-server.grpc-listen-port=3100":                         "port 3100 is server.http_listen_port, too",
+		"-server.grpc-listen-port=3100":                         "port 3100 is already used by server.http_listen_port",
 		apart + "-server.grpc-listen-port=3100":                 "",
 		"-server.grpc-listen-port=0 -server.http-listen-port=0": "",
 	} {

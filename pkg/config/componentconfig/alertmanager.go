@@ -14,7 +14,7 @@ import (
 )
 
 // errURL replaces the errors of net/url, which quote the address: it may have a password.
-var errURL = errors.New("it is no URL")
+var errURL = errors.New("not a valid URL")
 
 // AlertmanagerOf returns the Alertmanager settings of a tenant with these limits, and their version: a string that changes
 // with them.

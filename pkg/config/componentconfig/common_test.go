@@ -19,13 +19,13 @@ func TestMistakesOfCommon(t *testing.T) {
 	const gossip = "\n  ring:\n    kvstore: {store: memberlist}\n"
 	for text, want := range map[string]string{
 		"common:" + gossip + "    heartbeat_period: ^0\ningester:\n  chunk_idle_period: 30m":                       "common.ring.heartbeat_period: heartbeat_period must be above 0",
-		"common:" + gossip + "    heartbeat_period: ^-5s":                                                          "common.ring.heartbeat_period: -5s is not allowed, it is negative",
+		"common:" + gossip + "    heartbeat_period: ^-5s":                                                          "common.ring.heartbeat_period: -5s is not allowed, it must not be negative",
 		"common:" + gossip + "    heartbeat_period: 15s\n    heartbeat_timeout: ^10s":                              "common.ring.heartbeat_timeout: heartbeat_timeout 10s must be above",
 		"common:" + gossip + "    heartbeat_period: ^2m":                                                           "common.ring.heartbeat_period: heartbeat_timeout 1m0s must be above",
 		"common:" + gossip + "    num_tokens: ^0":                                                                  "common.ring.num_tokens: 0 is not allowed",
 		"common:" + gossip + "    num_tokens: ^100000000":                                                          "common.ring.num_tokens: ",
 		"common:" + gossip + "    instance_id: ^" + strings.Repeat("a", 300):                                       "common.ring.instance_id: ",
-		"common:" + gossip + "    instance_port: ^70000":                                                           "common.ring.instance_port: 70000 is not allowed, only 0 to 65535",
+		"common:" + gossip + "    instance_port: ^70000":                                                           "common.ring.instance_port: 70000 is not allowed, expected a value from 0 to 65535",
 		"common:" + gossip + "    replication_factor: ^0":                                                          "common.ring.replication_factor: 0 is not allowed",
 		"common:\n  replication_factor: ^0":                                                                        "common.replication_factor: 0 is not allowed",
 		"common:\n  instance_addr: ^a b" + gossip:                                                                  `common.instance_addr: "a b" is neither`,

@@ -32,8 +32,8 @@ func TestPeriodsWithoutLogsMayChange(t *testing.T) {
 
 	require.NoError(t, all.SaveEmptyDays(now, logsOn("2026-01-20 2026-03-10")))
 	require.NoError(t, with(first, third).checkSchemaHistory(now), "a period in the middle")
-	require.ErrorContains(t, with(second, third).checkSchemaHistory(now), "there are logs from 2026-01-20 on")
-	require.ErrorContains(t, with(first, second).checkSchemaHistory(now), "there are logs from 2026-03-10 on")
+	require.ErrorContains(t, with(second, third).checkSchemaHistory(now), "logs from 2026-01-20 on")
+	require.ErrorContains(t, with(first, second).checkSchemaHistory(now), "logs from 2026-03-10 on")
 
 	require.NoError(t, with(third).SaveEmptyDays(now, logsOn("")))
 	require.Error(t, with(third).checkSchemaHistory(now), "the days were looked for in the wrong tables")

@@ -20,7 +20,7 @@ func receiverClient(c config.RemoteWriteClient) (httpclient.Config, error) {
 	}{HTTP: httpclient.DefaultConfig.HTTP}
 	err := config.Recode(c, &in)
 	if errors.As(err, new(*url.Error)) {
-		err = errors.New("proxy_url is no URL") // the parser's error would show a password
+		err = errors.New("proxy_url is not a URL") // the parser's error would show a password
 	}
 	if a := in.HTTP.Authorization; a != nil && a.Credentials == "" && a.CredentialsFile == "" {
 		in.HTTP.Authorization = nil // only its type is set

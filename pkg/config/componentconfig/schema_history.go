@@ -91,7 +91,7 @@ func parseSchemaHistory(text []byte) (*schemaHistory, error) {
 		return nil, err
 	}
 	if k.Version != schemaHistoryVersion || len(k.Periods) == 0 {
-		return nil, fmt.Errorf("its version is %d, not %d, or it has no periods", k.Version, schemaHistoryVersion)
+		return nil, fmt.Errorf("its version is %d, expected %d, or it has no periods", k.Version, schemaHistoryVersion)
 	}
 	return &k, nil
 }
@@ -126,9 +126,9 @@ func (s *Settings) checkSchemaHistory(now time.Time) error {
 			continue
 		}
 		if is == nil || then.String() != is.String() {
-			return fmt.Errorf("there are logs from %s on that were written with %s, and would no longer be found. Leave that period as it was, and let the new one begin "+
-				"tomorrow (from: %s), or copy the logs with logstore migrate. "+
-				"If the logs were moved or are not wanted, remove the file %s",
+			return fmt.Errorf("logs from %s onwards were written with %s, and would no longer be found. Leave that "+
+				"period as it was, and let the new one begin tomorrow (from: %s), or copy the logs with logstore "+
+				"migrate. If the logs were moved or are not wanted, remove the file %s",
 				d.Format(time.DateOnly), then, today.Add(day).Format(time.DateOnly), s.schemaHistoryFile())
 		}
 	}

@@ -27,19 +27,19 @@ func TestKept(t *testing.T) {
 
 	require.NoError(t, with(old).checkSchemaHistory(now))
 	require.NoError(t, with(old, next).checkSchemaHistory(now), "a period may begin today")
-	require.ErrorContains(t, with(old, strings.Replace(next, "index_", "other_", 1)).checkSchemaHistory(now), "there are logs from 2026-03-10 on")
+	require.ErrorContains(t, with(old, strings.Replace(next, "index_", "other_", 1)).checkSchemaHistory(now), "logs from 2026-03-10 on")
 	require.NoError(t, with(strings.Replace(old, "2024", "2025", 1)).checkSchemaHistory(now), "there were no logs then")
 	for _, changed := range []string{
 		tsdb, strings.Replace(old, "v12", "v13", 1), strings.Replace(old, "index_", "other_", 1), strings.Replace(old, "2024-01-01", "2026-03-08", 1),
 	} {
-		require.ErrorContains(t, with(changed).checkSchemaHistory(now), "there are logs from 2026-03-03 on", changed)
+		require.ErrorContains(t, with(changed).checkSchemaHistory(now), "logs from 2026-03-03 on", changed)
 	}
-	require.ErrorContains(t, with(old, strings.Replace(next, "10", "09", 1)).checkSchemaHistory(now), "there are logs from 2026-03-09 on that were written with store: boltdb-shipper")
+	require.ErrorContains(t, with(old, strings.Replace(next, "10", "09", 1)).checkSchemaHistory(now), "logs from 2026-03-09 onwards were written with store: boltdb-shipper")
 
 	require.NoError(t, with(old, next).SaveSchemaHistory(now.Add(day), time.Time{}, slog.New(slog.DiscardHandler)))
-	require.ErrorContains(t, with(old).checkSchemaHistory(now.Add(day)), "from 2026-03-10 on that were written with store: tsdb")
+	require.ErrorContains(t, with(old).checkSchemaHistory(now.Add(day)), "from 2026-03-10 onwards were written with store: tsdb")
 	_, err := Check(with(old).cfg, host)
-	require.ErrorContains(t, err, "loki.yaml:2:26: schema_config.configs: there are logs")
+	require.ErrorContains(t, err, "loki.yaml:2:26: schema_config.configs: logs from")
 
 	// A tsdb index does not record that chunks of schema v11 have other keys than those of v13, and rows of v9 cannot be read
 	// as rows of another schema.
@@ -99,7 +99,7 @@ func TestKeptOldLogs(t *testing.T) {
 	require.NoError(t, with(old, next).SaveSchemaHistory(now, time.Time{}, log))
 	require.NoError(t, with(other, next).checkSchemaHistory(now), "nobody knows of older logs")
 	require.NoError(t, with(old, next).SaveSchemaHistory(now, now.AddDate(-1, 0, 0), log))
-	require.ErrorContains(t, with(other, next).checkSchemaHistory(now), "there are logs from 2025-03-10 on that were written with store: boltdb-shipper")
+	require.ErrorContains(t, with(other, next).checkSchemaHistory(now), "logs from 2025-03-10 onwards were written with store: boltdb-shipper")
 	require.NoError(t, with(old, next).SaveSchemaHistory(now.AddDate(0, 1, 0), time.Time{}, log), "the bucket does not answer")
 	require.Error(t, with(other, next).checkSchemaHistory(now))
 

@@ -100,7 +100,7 @@ func (m *builder) server() {
 	m.API.AllTenantsQueries, m.API.LabelPolicies = cfg.Logstore.AllTenantsQueries, cfg.LBAC.Enabled
 	m.API.FormEncodedPolicies = cfg.Logstore.FormEncodedPolicies
 	if cfg.LBAC.Enabled && !cfg.AuthEnabled {
-		m.check("lbac.enabled", errors.New("label policies name tenants, so they need auth_enabled: true"))
+		m.check("lbac.enabled", errors.New("label policies apply per tenant, so they require auth_enabled: true"))
 	}
 	if m.API.MCP = nil; cfg.Logstore.MCP.Enabled {
 		m.API.MCP = &mcp.Config{MaxBytesRead: int64(cfg.Logstore.MCP.MaxBytesRead)}

@@ -57,7 +57,7 @@ func (m *builder) syslogSocket(key, address string, udp bool) {
 	host, portText, splitErr := net.SplitHostPort(address)
 	port, portErr := strconv.ParseUint(portText, 10, 16)
 	if splitErr != nil || portErr != nil {
-		m.check(key, fmt.Errorf("%q is no address with a port: write it like 127.0.0.1:1514 or :1514", address))
+		m.check(key, fmt.Errorf("%q is not an address with a port, such as 127.0.0.1:1514 or :1514", address))
 		return
 	}
 	one := socket{hostKey: key, host: host, portKey: key, port: int(port), udp: udp}
@@ -67,11 +67,11 @@ func (m *builder) syslogSocket(key, address string, udp bool) {
 func checkSyslogTenant(id string, authEnabled bool) error {
 	switch {
 	case id == "" && authEnabled:
-		return errors.New("syslog messages name no tenant: set their tenant here, or set auth_enabled: false")
+		return errors.New("syslog messages carry no tenant ID: set their tenant here, or set auth_enabled: false")
 	case id == "":
 		return nil
 	case !tenant.Valid(id) || id == tenant.Nobody:
-		return fmt.Errorf("%q is not the ID of one tenant", id)
+		return fmt.Errorf("%q is not a single valid tenant ID", id)
 	case id != tenant.Default && !authEnabled:
 		return fmt.Errorf("no query could read the tenant %q: remove this key, or set auth_enabled: true", id)
 	}

@@ -46,7 +46,7 @@ func check(b []byte) error {
 		return err
 	}
 	if m.pages > uint64(len(b))/uint64(m.pageSize) {
-		return fmt.Errorf("%w: %d bytes hold no %d pages of %d bytes", ErrCorrupt, len(b), m.pages, m.pageSize)
+		return fmt.Errorf("%w: %d bytes are too few for %d pages of %d bytes", ErrCorrupt, len(b), m.pages, m.pageSize)
 	}
 	if err := checkSum(b, m); err != nil {
 		return err
@@ -83,9 +83,9 @@ func metaAt(b []byte, at int) (meta, error) {
 	}
 	switch {
 	case m.pageSize < minPageSize || m.pageSize > maxPageSize || m.pageSize&(m.pageSize-1) != 0:
-		return meta{}, fmt.Errorf("%w: page size %d", ErrCorrupt, m.pageSize)
+		return meta{}, fmt.Errorf("%w: invalid page size %d", ErrCorrupt, m.pageSize)
 	case m.pages < 3:
-		return meta{}, fmt.Errorf("%w: %d pages", ErrCorrupt, m.pages)
+		return meta{}, fmt.Errorf("%w: invalid page count %d", ErrCorrupt, m.pages)
 	}
 	return m, nil
 }
@@ -142,7 +142,7 @@ func (c *checker) tree(id uint64, depth int, within keyRange, buckets bool) erro
 // page returns a page with its overflow.
 func (c *checker) page(id uint64) ([]byte, pageHeader, error) {
 	if id < 2 || id >= c.pages {
-		return nil, pageHeader{}, fmt.Errorf("%w: page %d of %d", ErrCorrupt, id, c.pages)
+		return nil, pageHeader{}, fmt.Errorf("%w: page %d of %d is out of range", ErrCorrupt, id, c.pages)
 	}
 	buf := c.b[id*c.pageSize : c.pages*c.pageSize]
 	h := readPageHeader(buf)
@@ -179,7 +179,7 @@ func checkElements(page []byte, leaf bool, count int, within keyRange) error {
 		last = e.key
 	}
 	if within.high != nil && bytes.Compare(last, within.high) >= 0 {
-		return fmt.Errorf("%w: the last key is behind the page's range", ErrCorrupt)
+		return fmt.Errorf("%w: the last key is after the page's range", ErrCorrupt)
 	}
 	return nil
 }
@@ -216,10 +216,10 @@ func (c *checker) buckets(page []byte, count, depth int) error {
 			return err
 		}
 		if !e.bucket {
-			return fmt.Errorf("%w: %q is no bucket", ErrCorrupt, e.key)
+			return fmt.Errorf("%w: %q is not a bucket", ErrCorrupt, e.key)
 		}
 		if len(e.value) < bucketSize {
-			return fmt.Errorf("%w: the header of bucket %q is cut", ErrCorrupt, e.key)
+			return fmt.Errorf("%w: the header of bucket %q is truncated", ErrCorrupt, e.key)
 		}
 		var err error
 		if root := binary.LittleEndian.Uint64(e.value); root != 0 {
@@ -237,7 +237,7 @@ func (c *checker) buckets(page []byte, count, depth int) error {
 // checkInline checks an inline bucket, whose only page is in the value.
 func checkInline(page []byte) error {
 	if len(page) < pageHeaderSize {
-		return fmt.Errorf("%w: inline page is cut", ErrCorrupt)
+		return fmt.Errorf("%w: inline page is truncated", ErrCorrupt)
 	}
 	h := readPageHeader(page)
 	if h.flags != flagLeaf {

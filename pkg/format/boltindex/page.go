@@ -82,7 +82,7 @@ func metaSum(src []byte) uint64 {
 // readMeta reads a meta page, header included.
 func readMeta(page []byte) (meta, error) {
 	if len(page) < pageHeaderSize+metaSize {
-		return meta{}, fmt.Errorf("%w: meta page is cut", ErrCorrupt)
+		return meta{}, fmt.Errorf("%w: meta page is truncated", ErrCorrupt)
 	}
 	src := page[pageHeaderSize:]
 	switch {

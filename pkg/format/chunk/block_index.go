@@ -53,12 +53,13 @@ func (b *Block) Sum() uint32 { return b.sum }
 func (o *BlockIndex) Open(blocks []int, data [][]byte, symbols []byte) (*Chunk, error) {
 	c := &Chunk{Version: o.Version, Encoding: o.Encoding, Blocks: make([]Block, len(blocks))}
 	if !o.Encoding.Valid() || o.Version < Version1 || o.Version > Version4 {
-		return nil, fmt.Errorf("%w: block index of version %d, encoding %d", ErrCorrupt, o.Version, o.Encoding)
+		return nil, fmt.Errorf("%w: unsupported block index (version %d, encoding %d)",
+			ErrCorrupt, o.Version, o.Encoding)
 	}
 	var table *Symbols
 	if o.Symbols.Length > 0 {
 		if len(symbols) != o.Symbols.Length || len(symbols) < 4 {
-			return nil, fmt.Errorf("%w: symbols of %d bytes", ErrCorrupt, len(symbols))
+			return nil, fmt.Errorf("%w: invalid symbol table size of %d bytes", ErrCorrupt, len(symbols))
 		}
 		end := len(symbols) - 4
 		table = &Symbols{section: symbols[:end:end], sum: binary.BigEndian.Uint32(symbols[end:]), enc: o.Encoding}

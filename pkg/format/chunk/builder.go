@@ -46,7 +46,7 @@ func NewBuilder(version byte) *Builder {
 // name.
 func (b *Builder) Append(ts int64, line []byte, metadata []model.Pair) error {
 	if len(line) > maxBatch || len(metadata) > maxPairs {
-		return fmt.Errorf("%w: line of %d bytes with %d pairs of metadata", ErrTooLarge, len(line), len(metadata))
+		return fmt.Errorf("%w: line of %d bytes with %d metadata pairs", ErrTooLarge, len(line), len(metadata))
 	}
 	if len(b.head.buf) > MaxBlockBytes/2 {
 		b.Cut()

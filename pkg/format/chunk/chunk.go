@@ -34,7 +34,7 @@ var (
 	// ErrChecksum is returned when bytes differ from their checksum. It is an ErrCorrupt too.
 	ErrChecksum = fmt.Errorf("%w: checksum mismatch", ErrCorrupt)
 	// ErrForeign is returned when a valid chunk does not match its key.
-	ErrForeign = errors.New("chunk belongs to another key")
+	ErrForeign = errors.New("chunk does not match its key")
 	// ErrEmpty is returned when a chunk without entries is to be written.
 	ErrEmpty = errors.New("chunk has no entries")
 	// ErrTooLarge is returned when an entry would not fit into a block.
@@ -179,7 +179,7 @@ func Checksum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
 // Verify compares the object with the checksum in its key.
 func Verify(data []byte, sum uint32) error {
 	if got := Checksum(data); got != sum {
-		return fmt.Errorf("%w: the object's is %x, its key says %x", ErrChecksum, got, sum)
+		return fmt.Errorf("%w: the object has %x, but its key says %x", ErrChecksum, got, sum)
 	}
 	return nil
 }

@@ -92,10 +92,10 @@ func TestPayloadLength(t *testing.T) {
 	data, payload := tinyObject(t)
 	_, err := Open(append(data[:len(data):len(data)], 0))
 	require.ErrorIs(t, err, ErrCorrupt)
-	require.ErrorContains(t, err, "are there")
+	require.ErrorContains(t, err, "expected a payload of")
 	data[payload-1]++
 	_, err = Open(data)
-	require.ErrorContains(t, err, "are there")
+	require.ErrorContains(t, err, "expected a payload of")
 }
 
 // TestLineBeyondTheEnd has a line whose length exceeds the rest of the block, but not the block.

@@ -86,7 +86,7 @@ func readEnvelope(data []byte) (Header, []byte, error) {
 		return h, nil, fmt.Errorf("%w: no payload", ErrCorrupt)
 	}
 	if n := binary.BigEndian.Uint32(rest); uint64(n) != uint64(len(rest)-4) {
-		return h, nil, fmt.Errorf("%w: payload of %d bytes, %d are there", ErrCorrupt, n, len(rest)-4)
+		return h, nil, fmt.Errorf("%w: expected a payload of %d bytes, found %d", ErrCorrupt, n, len(rest)-4)
 	}
 	return h, rest[4:], nil
 }
@@ -94,11 +94,12 @@ func readEnvelope(data []byte) (Header, []byte, error) {
 // readHeader decodes the header and returns the rest. The length prefix may or may not include itself.
 func readHeader(data []byte) (h Header, rest []byte, end int, err error) {
 	if len(data) < 4 {
-		return h, nil, 0, fmt.Errorf("%w: object of %d bytes", ErrCorrupt, len(data))
+		return h, nil, 0, fmt.Errorf("%w: invalid object size of %d bytes", ErrCorrupt, len(data))
 	}
 	n := uint64(binary.BigEndian.Uint32(data))
 	if n < 4 || n > uint64(len(data)) {
-		return h, nil, 0, fmt.Errorf("%w: header of %d bytes, object of %d", ErrCorrupt, n, len(data))
+		return h, nil, 0, fmt.Errorf("%w: invalid header size of %d bytes in an object of %d bytes",
+			ErrCorrupt, n, len(data))
 	}
 	for _, stop := range []uint64{n, n + 4} {
 		if stop > uint64(len(data)) {
@@ -134,7 +135,7 @@ func parseHeader(text []byte) (Header, error) {
 		return Header{}, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if w.Encoding != logsEncoding && w.Encoding != oldLogsEncoding {
-		return Header{}, fmt.Errorf("%w: encoding %d is not that of logs", ErrCorrupt, w.Encoding)
+		return Header{}, fmt.Errorf("%w: encoding %d is not a log chunk encoding", ErrCorrupt, w.Encoding)
 	}
 	h := Header{Tenant: w.UserID, Fingerprint: w.Fingerprint}
 	var err error
@@ -161,7 +162,7 @@ func parseSeconds(s string) (int64, error) {
 	if ms := math.Round(f * 1000); err == nil && ms > -1<<62 && ms < 1<<62 {
 		return int64(ms), nil
 	}
-	return 0, fmt.Errorf("%w: %q is no time", ErrCorrupt, s)
+	return 0, fmt.Errorf("%w: %q is not a time", ErrCorrupt, s)
 }
 
 // parseUsualHeader parses the header as Loki and logstore write it: keys in one order, no spaces, no escapes. Anything

@@ -174,7 +174,7 @@ func TestBadTables(t *testing.T) {
 	f("bad row", func() []byte { return row(1, 1, 2, 3, 6, 1) })
 	f("table of 9223372036854775808 blocks", func() []byte { return row(1<<63, 1, 1, 1, 1, 1) })
 	f("table of 2 blocks", func() []byte { return row(2, 1, 1, 1, 6) })
-	f("behind the table", func() []byte { return row(1, 1, 2, 3, 6, 1, 1, 9) })
+	f("after the block table", func() []byte { return row(1, 1, 2, 3, 6, 1, 1, 9) })
 	f("block 0", func() []byte { return row(1, 1, 2, 3, 1<<63, 1, 1<<63) })
 	f("block 0", func() []byte { return row(1, 1, 2, 3, 6, 1, 1000) })
 	f("block 0", func() []byte { return row(1, 1<<40, 2, 3, 6, 1, 1) })
@@ -194,8 +194,8 @@ func TestBadSymbols(t *testing.T) {
 			require.ErrorIs(t, err, ErrChecksum)
 		}
 	}
-	f("symbols in", 1<<40, "\x01a")
+	f("symbols do not fit in", 1<<40, "\x01a")
 	f("length of symbol 1", 2, "\x01a")
 	f("length of symbol 0", 1, "\x05a")
-	f("behind the last", 1, "\x01a\x01b")
+	f("after the last", 1, "\x01a\x01b")
 }

@@ -53,7 +53,7 @@ func readLayout(p []byte) (layout, error) {
 	}
 	if l.version > Version1 {
 		if len(p) < 6 {
-			return l, fmt.Errorf("%w: payload of %d bytes", ErrCorrupt, len(p))
+			return l, fmt.Errorf("%w: invalid payload size of %d bytes", ErrCorrupt, len(p))
 		}
 		if l.enc = compress.Encoding(p[5]); !l.enc.Valid() {
 			return l, fmt.Errorf("%w: %w: %d", ErrCorrupt, compress.ErrUnknown, p[5])
@@ -68,12 +68,12 @@ func readLayout(p []byte) (layout, error) {
 // readFooter locates the metas of versions 1 to 3, which extend to the footer.
 func (l *layout) readFooter(p []byte) error {
 	if len(p) < 5+metasFooter {
-		return fmt.Errorf("%w: payload of %d bytes", ErrCorrupt, len(p))
+		return fmt.Errorf("%w: invalid payload size of %d bytes", ErrCorrupt, len(p))
 	}
 	end := len(p) - metasFooter
 	offset := binary.BigEndian.Uint64(p[len(p)-8:])
 	if offset < 5 || offset > uint64(end) {
-		return fmt.Errorf("%w: table of blocks at %d of %d bytes", ErrCorrupt, offset, len(p))
+		return fmt.Errorf("%w: invalid block table offset %d in %d bytes", ErrCorrupt, offset, len(p))
 	}
 	l.metas, l.metasSum = p[offset:end], binary.BigEndian.Uint32(p[end:])
 	return nil
@@ -82,14 +82,15 @@ func (l *layout) readFooter(p []byte) error {
 // readSections locates the metas and symbols of version 4.
 func (l *layout) readSections(p []byte) error {
 	if len(p) < 6+sectionsFooter {
-		return fmt.Errorf("%w: payload of %d bytes", ErrCorrupt, len(p))
+		return fmt.Errorf("%w: invalid payload size of %d bytes", ErrCorrupt, len(p))
 	}
 	foot := p[len(p)-32:]
 	section := func(at int) ([]byte, uint32, error) {
 		length, offset := binary.BigEndian.Uint64(foot[at:]), binary.BigEndian.Uint64(foot[at+8:])
 		end := uint64(len(p) - 32 - 4)
 		if offset < 6 || offset > end || length > end-offset {
-			return nil, 0, fmt.Errorf("%w: section of %d bytes at %d of %d", ErrCorrupt, length, offset, len(p))
+			return nil, 0, fmt.Errorf("%w: invalid section of %d bytes at offset %d of %d",
+				ErrCorrupt, length, offset, len(p))
 		}
 		return p[offset : offset+length], binary.BigEndian.Uint32(p[offset+length:]), nil
 	}
@@ -122,7 +123,7 @@ func readMetas(p []byte, l *layout) ([]Block, error) {
 	// The smallest row takes five bytes, six from version 3 on.
 	count := r.Uvarint()
 	if r.Failed() || count > uint64(len(r.B)/5) {
-		return nil, fmt.Errorf("%w: table of %d blocks in %d bytes", ErrCorrupt, count, len(l.metas))
+		return nil, fmt.Errorf("%w: a table of %d blocks does not fit in %d bytes", ErrCorrupt, count, len(l.metas))
 	}
 	blocks := make([]Block, count)
 	body := uint64(len(p))
@@ -153,7 +154,7 @@ func readMetas(p []byte, l *layout) ([]Block, error) {
 		before = int(end) + 4
 	}
 	if len(r.B) > 0 {
-		return nil, fmt.Errorf("%w: %d bytes behind the table of blocks", ErrCorrupt, len(r.B))
+		return nil, fmt.Errorf("%w: %d unexpected bytes after the block table", ErrCorrupt, len(r.B))
 	}
 	return blocks, nil
 }

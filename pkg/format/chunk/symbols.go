@@ -98,7 +98,7 @@ func readSymbols(section []byte, sum uint32, enc compress.Encoding) ([]string, e
 	}
 	// Each symbol takes at least one byte, so the size of the data bounds the allocation.
 	if count > uint64(len(buf)) {
-		return nil, fmt.Errorf("%w: %d symbols in %d bytes", ErrCorrupt, count, len(buf))
+		return nil, fmt.Errorf("%w: %d symbols do not fit in %d bytes", ErrCorrupt, count, len(buf))
 	}
 	all := unsafe.String(unsafe.SliceData(buf), len(buf))
 	list := make([]string, count)
@@ -112,7 +112,7 @@ func readSymbols(section []byte, sum uint32, enc compress.Encoding) ([]string, e
 		buf = buf[n+int(l):]
 	}
 	if len(buf) > 0 {
-		return nil, fmt.Errorf("%w: bytes behind the last symbol", ErrCorrupt)
+		return nil, fmt.Errorf("%w: unexpected bytes after the last symbol", ErrCorrupt)
 	}
 	return list, nil
 }

@@ -26,7 +26,7 @@ func (e Encoding) AppendDense(dst, src []byte) ([]byte, error) {
 	// No checksum would reveal a fault of the encoder later, when the source is gone.
 	back, err := e.AppendDecompress(nil, out[len(dst):], len(src), len(src))
 	if err != nil || !bytes.Equal(back, src) {
-		return dst, errors.Join(errors.New("zstd's best level does not restore its input"), err)
+		return dst, errors.Join(errors.New("data compressed at zstd's best level failed verification"), err)
 	}
 	return out, nil
 }

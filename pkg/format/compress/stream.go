@@ -130,7 +130,7 @@ func (r *reader) decompress(dst, src []byte, maxSize int) ([]byte, error) {
 	r.in.Reset(src)
 	out, err := r.append(dst, maxSize)
 	if err == nil && r.in.Len() > 0 {
-		err = errors.New("bytes behind the end of the stream")
+		err = errors.New("unexpected bytes after the end of the stream")
 	}
 	r.in.Reset(nil)
 	return out, err

@@ -28,7 +28,7 @@ const (
 )
 
 // ErrCorrupt is returned for bytes that violate FORMAT.md.
-var ErrCorrupt = errors.New("corrupt bundle of copies")
+var ErrCorrupt = errors.New("corrupt bundle of chunk copies")
 
 // Row is the entry of a chunk in the directory of a bundle.
 type Row struct {
@@ -127,11 +127,11 @@ type frame struct {
 func Open(data []byte, tenant string) (*Directory, error) {
 	end := len(data) - 4
 	if end < 0 || chunk.Checksum(data[:end]) != binary.BigEndian.Uint32(data[end:]) {
-		return nil, fmt.Errorf("%w: checksum of the directory", ErrCorrupt)
+		return nil, fmt.Errorf("%w: checksum mismatch in the directory", ErrCorrupt)
 	}
 	r := decbuf.Buf{B: data[:end]}
 	if string(r.Take(uint64(len(magic)))) != magic || r.Byte() != Version || string(r.Section()) != tenant {
-		return nil, fmt.Errorf("%w: it is of another version or tenant", ErrCorrupt)
+		return nil, fmt.Errorf("%w: it belongs to another version or tenant", ErrCorrupt)
 	}
 	d := &Directory{}
 	d.readRows(&r, tenant)
@@ -212,7 +212,7 @@ func (d *Directory) Find(ref model.ChunkRef) (row *Row, frame int) {
 func (d *Directory) ReadFrame(bundle []byte, frame int, buffer *[]byte, fn func(row int, c Copy)) error {
 	f := &d.frames[frame]
 	if f.to > len(bundle) || chunk.Checksum(bundle[f.from:f.to]) != f.sum {
-		return fmt.Errorf("%w: checksum of frame %d", ErrCorrupt, frame)
+		return fmt.Errorf("%w: checksum mismatch in frame %d", ErrCorrupt, frame)
 	}
 	text := (*buffer)[:0]
 	if f.uncompressed > 0 {
@@ -220,7 +220,7 @@ func (d *Directory) ReadFrame(bundle []byte, frame int, buffer *[]byte, fn func(
 		var err error
 		text, err = compress.Zstd.AppendDecompress(text, bundle[f.from:f.to], most, most)
 		if err != nil || len(text) != f.uncompressed {
-			return fmt.Errorf("%w: content of frame %d", ErrCorrupt, frame)
+			return fmt.Errorf("%w: invalid content in frame %d", ErrCorrupt, frame)
 		}
 		*buffer = text
 	}

@@ -46,7 +46,7 @@ func Of(object []byte, buffer Copy) Copy {
 // Open decodes the copy of a chunk. The result aliases it, and has no labels.
 func (c Copy) Open(ref model.ChunkRef) (*chunk.Chunk, error) {
 	if c[0] > flagVerbatim {
-		return nil, fmt.Errorf("%w: flags %#x", ErrCorrupt, c[0])
+		return nil, fmt.Errorf("%w: unknown flags %#x", ErrCorrupt, c[0])
 	}
 	return chunk.OpenCopy(c[1:], ref)
 }

@@ -239,7 +239,7 @@ func OpenBundle(middle []byte, tenant string) (*Bundle, error) {
 	}
 	owner, rest, ok := decbuf.CutSection(directory)
 	if ok && string(owner) != tenant {
-		return nil, fmt.Errorf("%w: bundle of tenant %q", ErrForeign, owner)
+		return nil, fmt.Errorf("%w: the bundle belongs to tenant %q", ErrForeign, owner)
 	}
 	p := &Bundle{tenant: tenant}
 	if !ok || !p.readRows(rest, version) || !p.place(uint64(frontSize+len(directory)+4)) {

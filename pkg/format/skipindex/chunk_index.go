@@ -225,7 +225,7 @@ func (l *Layout) place(o *ChunkIndex, sums []rowSum) bool {
 }
 
 // errShort is returned for bytes that end within a directory.
-var errShort = fmt.Errorf("%w: it is cut off", ErrCorrupt)
+var errShort = fmt.Errorf("%w: it is truncated", ErrCorrupt)
 
 // reader reads a directory.
 type reader struct{ decbuf.Buf }

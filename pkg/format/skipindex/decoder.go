@@ -58,7 +58,7 @@ func (d *Decoder) OpenParts(b *Bytes, parts Parts, ref model.ChunkRef) (*ChunkIn
 		return nil, err
 	}
 	if len(b.Head) != d.layout.Directory {
-		return nil, fmt.Errorf("%w: head of %d bytes instead of %d", ErrCorrupt, len(b.Head), d.layout.Directory)
+		return nil, fmt.Errorf("%w: header of %d bytes instead of %d", ErrCorrupt, len(b.Head), d.layout.Directory)
 	}
 	return d.attach(b, parts)
 }
@@ -91,7 +91,7 @@ func (d *Decoder) openHead(data []byte, ref model.ChunkRef) error {
 		return fmt.Errorf("%w: bad directory", ErrCorrupt)
 	}
 	if !d.layout.place(o, d.sums) {
-		return fmt.Errorf("%w: parts of more than %d bytes", ErrCorrupt, math.MaxInt32)
+		return fmt.Errorf("%w: its parts exceed %d bytes", ErrCorrupt, math.MaxInt32)
 	}
 	return nil
 }
@@ -104,19 +104,19 @@ func cutDirectory(data []byte, prefix string, oldest, newest byte) (directory []
 	}
 	version = data[len(prefix)]
 	if string(data[:len(prefix)]) != prefix || version > newest || version < oldest {
-		return nil, 0, fmt.Errorf("%w: it begins with %q", ErrCorrupt, data[:5])
+		return nil, 0, fmt.Errorf("%w: unexpected magic bytes %q", ErrCorrupt, data[:5])
 	}
 
 	length := binary.BigEndian.Uint32(data[5:])
 	if length > math.MaxInt32-frontSize-4 {
-		return nil, 0, fmt.Errorf("%w: directory of %d bytes", ErrCorrupt, length)
+		return nil, 0, fmt.Errorf("%w: invalid directory size of %d bytes", ErrCorrupt, length)
 	}
 	end := frontSize + int(length)
 	if len(data) < end+4 {
 		return nil, 0, errShort
 	}
 	if sumOf(data[:end]) != binary.BigEndian.Uint32(data[end:]) {
-		return nil, 0, fmt.Errorf("%w: checksum of the directory", ErrCorrupt)
+		return nil, 0, fmt.Errorf("%w: checksum mismatch in the directory", ErrCorrupt)
 	}
 	return data[frontSize:end], version, nil
 }
@@ -151,7 +151,7 @@ func (d *Decoder) attachColumns(rest []byte) error {
 			continue
 		}
 		if sumOf(rest[:row.columns]) != row.sum {
-			return fmt.Errorf("%w: checksum of the columns of block %d", ErrCorrupt, i)
+			return fmt.Errorf("%w: checksum mismatch in the columns of block %d", ErrCorrupt, i)
 		}
 		d.index.Blocks[i].columns, rest = rest[:row.columns:row.columns], rest[row.columns:]
 		d.index.Blocks[i].expandColumns()
@@ -175,7 +175,7 @@ func (d *Decoder) attachZones(b *Bytes, parts Parts) error {
 		}
 		end := size - 4
 		if sumOf(zone[:end]) != binary.BigEndian.Uint32(zone[end:]) {
-			return fmt.Errorf("%w: checksum of zone %d of the filters", ErrCorrupt, z)
+			return fmt.Errorf("%w: checksum mismatch in zone %d of the filters", ErrCorrupt, z)
 		}
 		d.zones[z] = zone[:end:end]
 	}

@@ -172,7 +172,7 @@ func (s *storedFields) attach(b *Bytes, parts Parts) error {
 		}
 		end := len(part) - 4
 		if sumOf(part[:end]) != binary.BigEndian.Uint32(part[end:]) {
-			return fmt.Errorf("%w: checksum of group %d of the fields", ErrCorrupt, g)
+			return fmt.Errorf("%w: checksum mismatch in group %d of the fields", ErrCorrupt, g)
 		}
 		s.parts.set(g, part[:end:end])
 	}

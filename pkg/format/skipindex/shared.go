@@ -63,7 +63,7 @@ func OpenShared(contents []byte, size int64) ([]Section, error) {
 	front := string(contents[:min(len(sharedFront), max(end, 0))])
 	if front != sharedFront && front != sharedFrontVersion2 && front != sharedFrontVersion1 ||
 		sumOf(contents[:end]) != binary.BigEndian.Uint32(contents[end:]) {
-		return nil, fmt.Errorf("%w: version or checksum of a shared object", ErrCorrupt)
+		return nil, fmt.Errorf("%w: a shared object has an unknown version or a bad checksum", ErrCorrupt)
 	}
 	r := reader{decbuf.Buf{B: contents[len(sharedFront):end]}}
 	sections := make([]Section, r.Count(sectionRowSize))

@@ -27,7 +27,7 @@ var (
 	// ErrDamaged is wrapped by the error for bytes that are no whole snapshot.
 	ErrDamaged = errors.New("the snapshot is damaged")
 	// ErrVersion is wrapped by the error for a format that this release does not know.
-	ErrVersion = errors.New("a later release of logstore has written it; use that release")
+	ErrVersion = errors.New("it was written by a later release of logstore; use that release")
 )
 
 // Snapshot is the content of a store at one backup.
@@ -145,7 +145,7 @@ func decode(object []byte, each func(Chunk)) (*Snapshot, error) {
 		size, sizeErr := strconv.ParseInt(number, 10, 64)
 		name, keyErr := schema.ParseChunkKeyOf(tenant, []byte(key))
 		if sizeErr != nil || keyErr != nil {
-			return nil, fmt.Errorf("the line %.100q is no size and key of a chunk", line)
+			return nil, fmt.Errorf("invalid line %.100q: expected the size and key of a chunk", line)
 		}
 		tenant = name.Tenant
 		each(Chunk{ChunkRef: name.ChunkRef, Size: size})

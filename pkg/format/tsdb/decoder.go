@@ -25,7 +25,7 @@ func checked(d *decbuf.Buf, n uint64, what string, at uint64) ([]byte, error) {
 	content := d.Take(n)
 	sum := d.Be32()
 	if d.Failed() {
-		return nil, fmt.Errorf("%w: %s at %d is cut", ErrCorrupt, what, at)
+		return nil, fmt.Errorf("%w: %s at %d is truncated", ErrCorrupt, what, at)
 	}
 	if crc32.Checksum(content, castagnoli) != sum {
 		return nil, fmt.Errorf("%w: %s at %d has a bad checksum", ErrCorrupt, what, at)

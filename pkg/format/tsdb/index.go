@@ -60,7 +60,7 @@ func Open(b []byte) (*Index, error) {
 		return nil, fmt.Errorf("%w: it is larger than 4 GiB", ErrCorrupt)
 	}
 	if len(b) < headerSize+tocSize || binary.BigEndian.Uint32(b) != magic {
-		return nil, fmt.Errorf("%w: it does not begin like one", ErrCorrupt)
+		return nil, fmt.Errorf("%w: invalid file header", ErrCorrupt)
 	}
 	x := &Index{b: b, version: b[4]}
 	if x.version < minVersion || x.version > maxVersion {
@@ -112,7 +112,7 @@ func (x *Index) readSymbols() error {
 	d := decbuf.Buf{B: content}
 	n := d.Be32()
 	if uint64(n) > uint64(len(content)) {
-		return fmt.Errorf("%w: %d symbols in %d bytes", ErrCorrupt, n, len(content))
+		return fmt.Errorf("%w: %d symbols do not fit in %d bytes", ErrCorrupt, n, len(content))
 	}
 	x.symbols = make([]uint32, n)
 	end := x.toc.symbols + 4 + uint64(len(content))
@@ -121,7 +121,7 @@ func (x *Index) readSymbols() error {
 		x.symbols[i] = uint32(end - uint64(len(d.B)))
 		s := d.Section()
 		if d.Failed() || (i > 0 && bytes.Compare(last, s) >= 0) {
-			return fmt.Errorf("%w: symbol %d is cut or out of order", ErrCorrupt, i)
+			return fmt.Errorf("%w: symbol %d is truncated or out of order", ErrCorrupt, i)
 		}
 		last = s
 	}
@@ -140,7 +140,7 @@ func (x *Index) readPostingsTable() error {
 		at := uint32(end - uint64(len(d.B)))
 		two, name, value, offset := d.Uvarint(), d.Section(), d.Section(), d.Uvarint()
 		if d.Failed() || two != 2 {
-			return fmt.Errorf("%w: entry %d of the postings table is cut", ErrCorrupt, i)
+			return fmt.Errorf("%w: entry %d of the postings table is truncated", ErrCorrupt, i)
 		}
 		if i == 0 {
 			if len(name)+len(value) > 0 {
@@ -174,7 +174,7 @@ func (x *Index) Checksum() uint32 { return x.toc.checksum }
 // symbol returns a symbol as a slice of the file.
 func (x *Index) symbol(n uint64) ([]byte, error) {
 	if n >= uint64(len(x.symbols)) {
-		return nil, fmt.Errorf("%w: symbol %d of %d", ErrCorrupt, n, len(x.symbols))
+		return nil, fmt.Errorf("%w: symbol %d of %d is out of range", ErrCorrupt, n, len(x.symbols))
 	}
 	d := decbuf.Buf{B: x.b[x.symbols[n]:]}
 	return d.Section(), nil

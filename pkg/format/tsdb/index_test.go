@@ -303,5 +303,5 @@ func TestCheckPostings(t *testing.T) {
 	require.NoError(t, x.Check())
 	_, x.all = x.entry(x.label("app")[0])
 	require.ErrorIs(t, x.Check(), ErrCorrupt)
-	require.ErrorContains(t, x.Check(), "the list of all lacks")
+	require.ErrorContains(t, x.Check(), "missing from the list of all series")
 }

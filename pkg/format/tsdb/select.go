@@ -199,7 +199,7 @@ func (x *Index) Check() error {
 	known := make([]uint64, len(x.b)/seriesAlign/64+1)
 	for _, ref := range all {
 		if int(ref/64) >= len(known) {
-			return fmt.Errorf("%w: series %d is behind its end", ErrCorrupt, ref)
+			return fmt.Errorf("%w: series %d is after its end", ErrCorrupt, ref)
 		}
 		known[ref/64] |= 1 << (ref % 64)
 	}
@@ -221,7 +221,8 @@ func (x *Index) Check() error {
 				return err
 			}
 			if slices.ContainsFunc(refs, func(ref uint32) bool { return int(ref/64) >= len(known) || known[ref/64]>>(ref%64)&1 == 0 }) {
-				return fmt.Errorf("%w: a postings list of label %s has a series that the list of all lacks", ErrCorrupt, x.names[i].name)
+				return fmt.Errorf("%w: a postings list of label %s has a series that is missing from the list "+
+					"of all series", ErrCorrupt, x.names[i].name)
 			}
 		}
 	}

@@ -89,7 +89,7 @@ func (r *Reader) Series(ref uint32, s *Series) error {
 }
 
 func (s *Series) corrupt() error {
-	return fmt.Errorf("%w: series %d is cut", ErrCorrupt, s.ref)
+	return fmt.Errorf("%w: series %d is truncated", ErrCorrupt, s.ref)
 }
 
 // text returns a symbol as a string that points into the file, and must be copied to be kept.

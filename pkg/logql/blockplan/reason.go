@@ -52,7 +52,7 @@ const (
 
 var reasons = [Reasons]struct{ name, text string }{
 	Returned:              {"returned", "the query may return their lines"},
-	Shape:                 {"query_shape", "columns cannot answer the stages of the query"},
+	Shape:                 {"query_shape", "the stages of the query cannot be evaluated from columns"},
 	NoSkipIndex:           {"no_skip_index", "their chunks have no skip index yet"},
 	Undescribed:           {"undescribed", "they are too new for a skip index, or have duplicate entries"},
 	Masked:                {"masked", "a pending delete request or the lookback may hide some of their lines"},
@@ -62,7 +62,7 @@ var reasons = [Reasons]struct{ name, text string }{
 	MetadataWithoutColumn: {"metadata", "their skip index has no column for a name of structured metadata"},
 	RoundedTimes:          {"timestamps", "their skip index lacks timestamps that are exact enough"},
 	NoLengths:             {"lengths", "their skip index lacks the lengths of the lines"},
-	Undecided:             {"undecided", "columns leave some of their lines undecided"},
+	Undecided:             {"undecided", "columns alone cannot tell whether some of their lines match"},
 	UnusableColumn:        {"unusable_column", "a column is damaged, or has too many combinations with others"},
 	PartlyInRange:         {"partly_in_range", "they reach beyond the time range"},
 	NoCatalogue:           {"no_catalogue", "their skip index does not list all fields"},

@@ -103,7 +103,7 @@ func (e *evaluation) labelJoin(m *matrix, call *syntax.Call) (*matrix, error) {
 		}
 		// A source may be repeated, so that some calls in each other could make any length.
 		if length > model.MaxLabelText {
-			return nil, queryErrorf(ErrMaxMemory, "%s: label_join makes a label of more than %d bytes",
+			return nil, queryErrorf(ErrMaxMemory, "%s: label_join produces a label of more than %d bytes",
 				ErrMaxMemory, model.MaxLabelText)
 		}
 		if !e.q.cpu.Work(length + len(sources)*valueCost) {
@@ -125,7 +125,7 @@ func (e *evaluation) labelJoin(m *matrix, call *syntax.Call) (*matrix, error) {
 			to.set(k, v)
 		})
 		if shared {
-			return nil, queryErrorf(ErrDuplicateSeries, "label_join makes %s: %s", ErrDuplicateSeries, to.labels)
+			return nil, queryErrorf(ErrDuplicateSeries, "label_join produces %s: %s", ErrDuplicateSeries, to.labels)
 		}
 	}
 	return out.m, nil

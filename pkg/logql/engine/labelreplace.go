@@ -40,7 +40,8 @@ func (e *evaluation) labelReplace(ctx context.Context, r *syntax.LabelReplace) (
 		}
 		value := re.Plain.ExpandString(nil, r.Replacement, source, match)
 		if len(value) > model.MaxLabelText {
-			return nil, queryErrorf(ErrMaxMemory, "%s: label_replace makes a label of more than %d bytes", ErrMaxMemory, model.MaxLabelText)
+			return nil, queryErrorf(ErrMaxMemory, "%s: label_replace produces a label of more than %d bytes",
+				ErrMaxMemory, model.MaxLabelText)
 		}
 		builder.Reset(c.labels)
 		builder.Set(r.Dst, string(value)) // an empty value deletes

@@ -134,7 +134,7 @@ func (r *logRun) dropServed(item *logItem, plan *blockplan.Plan) error {
 	if !slices.Equal(served.Bounds, boundsOf(plan.Index, plan.Opened)) {
 		key, _ := r.cache.storedKey(item)
 		r.q.blocks.Forget(&key)
-		return fmt.Errorf("%w: another copy of its chunk has other blocks", blockcache.ErrUnusable)
+		return fmt.Errorf("%w: another copy of its chunk has different blocks", blockcache.ErrUnusable)
 	}
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s blockplan.Step) bool { return served.Has(s.Number) })
 	return nil

@@ -98,7 +98,7 @@ func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Mat
 			for _, point := range series.Points {
 				j := int(point.T)
 				if !b.wanted(j) {
-					return nil, fmt.Errorf("cannot join a quantile: a sample is in bucket %d of %d", j, b.len())
+					return nil, fmt.Errorf("cannot merge partial quantiles: a sample is in bucket %d of %d", j, b.len())
 				}
 				all.add(j, samplePosition{ts: b.bounds[j+1]}, point.V)
 			}

@@ -30,7 +30,7 @@ func newSteps(req *MetricRequest) (steps, error) {
 	}
 	n := (req.End-req.Start)/int64(req.Step) + 1
 	if n > maxSteps {
-		return steps{}, queryErrorf(ErrStep, "the query has %d steps, %d are allowed", n, maxSteps)
+		return steps{}, queryErrorf(ErrStep, "the query has %d steps, but only %d are allowed", n, maxSteps)
 	}
 	return steps{start: req.Start, step: int64(req.Step), n: int(n)}, nil
 }

@@ -72,7 +72,7 @@ func compile(rules []rule) (*Policy, error) {
 		for _, selector := range selectors {
 			matchers, err := syntax.ParseMatchers(selector)
 			if err != nil {
-				return nil, fmt.Errorf("%w: %q is no selector such as {env=\"dev\"}: %w",
+				return nil, fmt.Errorf(`%w: %q is not a selector such as {env="dev"}: %w`,
 					ErrInvalid, truncate.Short(selector), err)
 			}
 			rules[i].add(matchers)

@@ -15,8 +15,8 @@ const (
 	maxLookups = 8
 	maxSurveys = 100
 
-	limitedWarning = "a limit allows only a sample of some blocks of lines, so counts are rough, and lines, services " +
-		"or times may seem to be absent: "
+	limitedWarning = "because of a query limit, only a sample of blocks was read, so counts are rough, and some " +
+		"lines, services or times may not appear: "
 )
 
 // ExceedsLimit reports whether a query has failed because of a limit on the bytes or the chunks that it reads.

@@ -53,7 +53,7 @@ func (b *Budget) takeText(query string) error {
 	if b.bytes > len(query) {
 		what = "the selectors together have at least"
 	}
-	return NewError("", 0, fmt.Sprintf("%s %d bytes, %d are allowed", what, b.bytes, MaxQueryLength), "")
+	return NewError("", 0, fmt.Sprintf("%s %d bytes, but only %d are allowed", what, b.bytes, MaxQueryLength), "")
 }
 
 // ErrLargeRegexp is the error for a regular expression that does not fit into a budget.
@@ -83,7 +83,8 @@ func (p *parser) checkRegexp(at token, text string) error {
 	switch err := p.budget.TakeRegexp(text); {
 	case errors.Is(err, ErrLargeRegexp):
 		return p.fail(at, err.Error(),
-			"use fewer of them, narrower classes, or + and * in place of a large count such as {999}")
+			"use fewer of them, narrower character classes, or + and * in place of a large repeat count "+
+				"such as {999}")
 	case err != nil:
 		return p.fail(at, "invalid regular expression: "+regexpProblem(err), "")
 	}

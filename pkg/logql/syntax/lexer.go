@@ -73,7 +73,7 @@ func (l *lexer) next() token {
 	case r == '"' || r == '`':
 		t = l.quoted(byte(r))
 	case r == '\'':
-		t = token{kind: tokBad, text: "strings stand in \" or `, not in '"}
+		t = token{kind: tokBad, text: "quote strings with \" or `, not with '"}
 	case r == '[':
 		t = l.rangeBrackets()
 	case isDigit(rest[0]) || rest[0] == '.' && len(rest) > 1 && isDigit(rest[1]):
@@ -127,7 +127,8 @@ func (l *lexer) skipSpace() (bad token, ok bool) {
 		case strings.HasPrefix(rest, "/*"):
 			n := strings.Index(rest[2:], "*/")
 			if n < 0 {
-				return token{kind: tokBad, pos: l.pos, end: l.pos, text: "remark is not closed", hint: "expected */"}, false
+				return token{kind: tokBad, pos: l.pos, end: l.pos, text: "comment " +
+					"is not closed", hint: "expected */"}, false
 			}
 			l.pos += n + 4
 		default:
@@ -155,7 +156,9 @@ func (l *lexer) quoted(quote byte) token {
 			}
 			text, err := strconv.Unquote(raw)
 			if err != nil {
-				return token{kind: tokBad, text: "string " + raw + " has a wrong escape", hint: "write \\\\ for a backslash, or use back quotes"}
+				return token{kind: tokBad, text: "string " + raw + " contains an " +
+					"invalid escape sequence", hint: `write \\ for a ` +
+					"backslash, or use backticks"}
 			}
 			return token{kind: tokString, text: text}
 		case c == '\\' && quote == '"':
@@ -182,9 +185,9 @@ func (l *lexer) rangeBrackets() token {
 	}
 	d, err := parseUnits(text)
 	if err != nil {
-		t := token{kind: tokBad, text: "range [" + clip(text) + "] holds no duration such as 5m or 1h30m"}
+		t := token{kind: tokBad, text: "range [" + clip(text) + "] is not a valid duration, such as 5m or 1h30m"}
 		if strings.TrimSpace(text) != text {
-			t.hint = "no blanks are allowed inside the brackets"
+			t.hint = "no spaces are allowed inside the brackets"
 		}
 		return t
 	}
@@ -218,7 +221,7 @@ func (l *lexer) number() token {
 		l.pos = i
 		return token{kind: tokBytes, text: text, bytes: n}
 	}
-	return token{kind: tokBad, text: clip(text) + " is no number, duration (1h30m) or size (5KB)"}
+	return token{kind: tokBad, text: clip(text) + " is not a number, duration (1h30m) or size (5KB)"}
 }
 
 // parseNumber reads a decimal number with or without an exponent. As in Go, an underscore may stand between two digits.

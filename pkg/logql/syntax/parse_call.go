@@ -30,7 +30,7 @@ func (p *parser) parseCall(name string) (SampleExpr, error) {
 	for i, param := range f.params {
 		if p.peek().is(")") {
 			if param.preset == nil {
-				return nil, p.fail(p.peek(), name+" lacks an argument", usage)
+				return nil, p.fail(p.peek(), name+" is missing an argument", usage)
 			}
 			break
 		}
@@ -80,7 +80,7 @@ func (p *parser) parseJoined(call *Call, usage string) error {
 			return err
 		}
 		if len(call.Strings) != separator && (text == "" || !utf8.ValidString(text)) {
-			return p.fail(t, t.describe()+" is not the name of a label", usage)
+			return p.fail(t, t.describe()+" is not a valid label name", usage)
 		}
 		call.Strings = append(call.Strings, text)
 	}
@@ -92,7 +92,7 @@ func (p *parser) parseJoined(call *Call, usage string) error {
 
 const (
 	errSubquery  = "LogQL has no subqueries"
-	hintSubquery = "record the inner query with a recording rule, and ask Prometheus"
+	hintSubquery = "record the inner query with a recording rule, and query the result in Prometheus"
 )
 
 // substitutes has the functions of PromQL that LogQL lacks, by what to write in their place.

@@ -27,7 +27,7 @@ func TestCountDistinctMistakes(t *testing.T) {
 		`approx_count_distinct({app="a"}[5m])`:                     "the name of a field",
 		`approx_count_distinct("user", {app="a"}[5m])`:             "the name of a field",
 		`approx_count_distinct(user, {app="a"})`:                   "a range",
-		`approx_count_distinct(user, {app="a"} | unwrap user[5m])`: "takes no unwrap",
+		`approx_count_distinct(user, {app="a"} | unwrap user[5m])`: "cannot be used with unwrap",
 		`approx_count_distinct(user, {app="a"}[5m]) by (user)`:     "the field that it counts",
 		`sum_over_time({app="a"} | unwrap hash(user)[5m])`:         "hash",
 	} {

@@ -93,7 +93,7 @@ func (p *parser) stageHint(t token) string {
 	case t.kind == tokString:
 		return "did you mean |= " + strings.TrimSpace(p.query[t.pos:t.end]) + "?"
 	case t.kind == tokOp && t.text[0] == '|':
-		return "a pipe stands twice"
+		return "remove the extra |"
 	}
 	return ""
 }
@@ -119,7 +119,7 @@ func (p *parser) parseComparison(name token) (LabelFilter, error) {
 	t := p.peek()
 	if t.word("ip") && p.peekAt(1).is("(") {
 		if opToken.text != "=" && opToken.text != "!=" {
-			return nil, p.fail(opToken, "ip() cannot stand behind "+opToken.text, "use = or !=")
+			return nil, p.fail(opToken, "ip() cannot be used with "+opToken.text, "use = or !=")
 		}
 		text, err := p.parseIP()
 		return &IPFilter{Name: name.text, Op: op, Pattern: text}, err
@@ -136,7 +136,7 @@ func (p *parser) parseComparison(name token) (LabelFilter, error) {
 		filter.Conversion, filter.Value, filter.Text = "duration", d.Seconds(), durationText(d)
 	case tokBytes:
 		if sign.pos != t.pos {
-			return nil, p.fail(sign, "a size has no sign", "")
+			return nil, p.fail(sign, "a size cannot have a sign", "")
 		}
 		filter.Conversion, filter.Value, filter.Text = "bytes", float64(t.bytes), bytesText(t.bytes)
 	case tokString:

@@ -80,7 +80,7 @@ func (p *parser) parseRange(parts *logParts) error {
 		return nil
 	}
 	if parts.hasRange {
-		return p.fail(t, "there are two ranges", "")
+		return p.fail(t, "only one range is allowed", "")
 	}
 	p.take()
 	parts.hasRange, parts.rangeToken, parts.interval = true, t, t.duration
@@ -117,7 +117,7 @@ func (p *parser) parsePipeline(parts *logParts) error {
 		t := p.peek()
 		if op, ok := lineOps[t.text]; ok && t.kind == tokOp {
 			if parts.unwrap != nil {
-				return p.fail(t, "only label filters may stand behind unwrap", "")
+				return p.fail(t, "only label filters may follow unwrap", "")
 			}
 			p.take()
 			filter, err := p.parseLineFilter(op)
@@ -157,7 +157,7 @@ func (p *parser) parseLineMatch(op LineFilterOp) (LineMatch, error) {
 	t := p.peek()
 	if t.word("ip") {
 		if op != LineContains && op != LineNotContains {
-			return LineMatch{}, p.fail(t, "ip() cannot stand behind "+op.String(), "use |= or !=")
+			return LineMatch{}, p.fail(t, "ip() cannot be used with "+op.String(), "use |= or !=")
 		}
 		text, err := p.parseIP()
 		return LineMatch{Text: text, IP: true}, err
@@ -199,7 +199,7 @@ func (p *parser) parsePipedStage(parts *logParts) error {
 	}
 	if parts.unwrap != nil {
 		if keyword != "" && didyoumean.Nearest(keyword, stageNames...) == keyword {
-			return p.fail(t, "only label filters may stand behind unwrap", "")
+			return p.fail(t, "only label filters may follow unwrap", "")
 		}
 		filter, err := p.parseLabelFilter(0)
 		parts.unwrap.Filters = append(parts.unwrap.Filters, filter)
@@ -313,7 +313,7 @@ func (p *parser) parseLogfmt() (Stage, error) {
 		return nil, err
 	}
 	if t := p.peek(); t.kind == tokFlag {
-		return nil, p.fail(t, "flags stand right behind logfmt", "")
+		return nil, p.fail(t, "flags must come directly after logfmt", "")
 	}
 	stage.Extractions = extractions
 	return stage, nil
@@ -357,9 +357,9 @@ func (p *parser) parseLabelFormat() (Stage, error) {
 		}
 		switch {
 		case name == reservedLabel:
-			return nil, p.fail(t, name+" cannot be formatted", "")
+			return nil, p.fail(t, name+" cannot be set by label_format", "")
 		case seen[name]:
-			return nil, p.fail(t, "label "+clip(name)+" is written twice by one label_format", "use two stages")
+			return nil, p.fail(t, "label "+clip(name)+" is set twice by one label_format", "use two stages")
 		}
 		seen[name] = true
 		if err := p.expect("="); err != nil {
@@ -418,7 +418,7 @@ func (p *parser) parseUnwrap() (*Unwrap, error) {
 	}
 	conversion := strings.ToLower(name)
 	if didyoumean.Nearest(conversion, conversions...) != conversion {
-		return nil, p.fail(t, "unwrap has no conversion "+clip(name), didYouMean(name, conversions...))
+		return nil, p.fail(t, "unknown unwrap conversion "+clip(name), didYouMean(name, conversions...))
 	}
 	label, err := p.parseName("a label name")
 	if err != nil {

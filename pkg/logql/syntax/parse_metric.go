@@ -44,7 +44,7 @@ func (p *parser) parseExpr(outerPrecedence int) (SampleExpr, error) {
 // finishBinary checks a binary expression and folds it if both sides are numbers.
 func (p *parser) finishBinary(t token, expr *BinaryExpr) (SampleExpr, error) {
 	if IsSetOperator(expr.Op) && (IsScalar(expr.Left) || IsScalar(expr.Right)) {
-		return nil, p.fail(t, "a number cannot stand beside "+expr.Op, "did you mean vector(number)?")
+		return nil, p.fail(t, "a number cannot be an operand of "+expr.Op, "did you mean vector(number)?")
 	}
 	left, leftNumber := expr.Left.(*Literal)
 	right, rightNumber := expr.Right.(*Literal)
@@ -61,7 +61,7 @@ func (p *parser) parseBinaryModifier(expr *BinaryExpr) error {
 	t := p.peek()
 	if !t.word("on") && !t.word("ignoring") {
 		if t.word("group_left") || t.word("group_right") {
-			return p.fail(t, "on (...) or ignoring (...) must stand before "+strings.ToLower(t.text), "")
+			return p.fail(t, "on (...) or ignoring (...) must come before "+strings.ToLower(t.text), "")
 		}
 		return nil
 	}
@@ -125,10 +125,11 @@ func (p *parser) parseOperand() (SampleExpr, error) {
 	case t.is("-"), t.is("+"):
 		return p.parseSigned()
 	case t.is("{"):
-		return nil, p.fail(t, "a log query has no samples", "did you mean count_over_time({...} [5m])?")
+		return nil, p.fail(t, "expected a metric query, found a log query", "did you mean count_over_time({...} [5m])?")
 	case t.is("("):
 		if p.startsLog() {
-			return nil, p.fail(t, "a log query has no samples", "did you mean count_over_time({...} [5m])?")
+			return nil, p.fail(t, "expected a metric query, found a log query",
+				"did you mean count_over_time({...} [5m])?")
 		}
 		p.take()
 		expr, err := p.parseExpr(0)
@@ -148,7 +149,7 @@ func (p *parser) parseOperand() (SampleExpr, error) {
 func (p *parser) parseSigned() (SampleExpr, error) {
 	sign, t := p.acceptSign(), p.peek()
 	if t.kind != tokNumber {
-		return nil, p.unexpectedHint("a sign may stand before a number only", "a number")
+		return nil, p.unexpectedHint("a sign is only allowed before a number", "a number")
 	}
 	p.take()
 	return &Literal{Value: sign * t.number}, nil
@@ -178,7 +179,7 @@ func (p *parser) parseFunction() (SampleExpr, error) {
 		return nil, p.fail(t, "unknown function "+clip(t.text), hint)
 	}
 	if isMatchOp(p.peekAt(1)) && p.peekAt(2).kind == tokString {
-		return nil, p.fail(t, "matchers stand in braces", "did you mean {"+clip(t.text)+"=...}?")
+		return nil, p.fail(t, "label matchers must be enclosed in braces", "did you mean {"+clip(t.text)+"=...}?")
 	}
 	if _, ok := functions[name]; ok {
 		p.take()
@@ -210,9 +211,9 @@ func (p *parser) parseLabelReplace() (SampleExpr, error) {
 		text *string
 		what string
 	}{
-		{&replace.Dst, "the label to write as a string"},
+		{&replace.Dst, "the destination label as a string"},
 		{&replace.Replacement, "the replacement as a string"},
-		{&replace.Src, "the label to read as a string"},
+		{&replace.Src, "the source label as a string"},
 		{&replace.Regex, "a regular expression as a string"},
 	} {
 		if err := p.expect(","); err != nil {
@@ -287,7 +288,7 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 	case op.NeedsUnwrap() && parts.unwrap == nil:
 		return nil, p.fail(function, name+" needs an unwrap", "did you mean | unwrap label before the range?")
 	case !op.AllowsUnwrap() && parts.unwrap != nil:
-		return nil, p.fail(parts.unwrapToken, name+" takes no unwrap", "did you mean sum_over_time?")
+		return nil, p.fail(parts.unwrapToken, name+" cannot be used with unwrap", "did you mean sum_over_time?")
 	}
 	agg.Query, agg.Unwrap, agg.Range, agg.Offset = parts.query, parts.unwrap, parts.interval, parts.offset
 	if counted != nil {
@@ -308,7 +309,7 @@ func (p *parser) parseQuantile(op RangeOp, agg *RangeAggregation) error {
 	t := p.peek()
 	if !op.Param {
 		if t.kind == tokNumber {
-			return p.fail(t, agg.Op+" takes no number", "")
+			return p.fail(t, agg.Op+" does not take a numeric parameter", "")
 		}
 		return nil
 	}
@@ -363,7 +364,7 @@ func (p *parser) parseK(op vectorOp, agg *VectorAggregation) error {
 	t := p.peek()
 	if !op.param {
 		if t.kind == tokNumber && p.peekAt(1).is(",") {
-			return p.fail(t, agg.Op+" takes no number", "")
+			return p.fail(t, agg.Op+" does not take a numeric parameter", "")
 		}
 		return nil
 	}

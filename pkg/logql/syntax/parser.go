@@ -32,7 +32,7 @@ func parse(query string, budget *Budget) (Expr, error) {
 	}
 	expr, err := p.parseQuery()
 	if problem, ok := errors.AsType[*ParseError](err); ok && searchexpr.MentionsSubsearch(query) {
-		problem.Message, problem.Hint = searchexpr.NeedsRange, "it is no part of LogQL: run it with logstore search"
+		problem.Message, problem.Hint = searchexpr.NeedsRange, "it is not part of LogQL: run it with logstore search"
 	}
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func parseLog(query string, budget *Budget) (*LogQuery, error) {
 	if log, ok := expr.(*LogQuery); ok {
 		return log, nil
 	}
-	return nil, NewError(query, 0, "a log query is needed, this is a metric query", "")
+	return nil, NewError(query, 0, "a log query is needed, but this is a metric query", "")
 }
 
 // ParseSelector reads a selector alone, as in {app="web"}, at least one matcher of which does not accept the empty
@@ -282,17 +282,17 @@ func (p *parser) trailing(t token) error {
 	case t.is("="), t.is("=="):
 		hint = "did you mean |= (for lines) or == (for samples)?"
 	case t.is(")"):
-		hint = "there is no parenthesis to close"
+		hint = "this parenthesis was never opened"
 	case t.word("offset"):
-		hint = "offset stands right behind the range, inside the parentheses"
+		hint = "offset must come directly after the range, inside the parentheses"
 	case t.is("{"):
-		hint = "a query has one selector"
+		hint = "a log query can have only one selector"
 	case t.is("|"):
-		hint = "a pipeline stands inside the range aggregation"
+		hint = "the pipeline must be inside the range aggregation"
 	case t.kind == tokIdent:
 		hint = didYouMean(t.text, "by", "without", "and", "or", "unless", "offset")
 	}
-	return p.fail(t, "unexpected "+t.describe()+" behind the query", hint)
+	return p.fail(t, "unexpected "+t.describe()+" after the query", hint)
 }
 
 const (

@@ -92,17 +92,17 @@ func TestErrors(t *testing.T) {
 		"  cuont_over_time({a=\"b\"}[5m])\n  ^")
 	for _, number := range []string{"1__0", "1_", "1_.5", "1._5", "1_e5", "1e_5"} {
 		_, err := Parse(`{a="b"} | n > ` + number)
-		require.ErrorContains(t, err, number+" is no number", number)
+		require.ErrorContains(t, err, number+" is not a number", number)
 	}
 	for stage, want := range map[string]string{
-		`label_format __error__="x"`: "__error__ cannot be formatted", `label_format a="x", a=b`: "label a is written twice",
-		`a > ip("10.0.0.1")`: "ip() cannot stand behind >", `unwrap miles(a)`: "unwrap has no conversion miles",
+		`label_format __error__="x"`: "__error__ cannot be set by label_format", `label_format a="x", a=b`: "label a is set twice",
+		`a > ip("10.0.0.1")`: "ip() cannot be used with >", `unwrap miles(a)`: "unknown unwrap conversion miles",
 	} {
 		_, err := Parse(`sum_over_time({a="b"} | ` + stage + ` [1m])`)
 		require.ErrorContains(t, err, want, stage)
 	}
 	f(``, "parse error at line 1, col 1: the query is empty, expected a selector such as {app=\"web\"} or a function")
-	f(strings.Repeat("x", MaxQueryLength+1), "parse error at line 1, col 1: the query has 131073 bytes, 131072 are allowed")
+	f(strings.Repeat("x", MaxQueryLength+1), "parse error at line 1, col 1: the query has 131073 bytes, but only 131072 are allowed")
 }
 
 func TestDepth(t *testing.T) {

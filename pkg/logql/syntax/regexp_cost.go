@@ -9,8 +9,8 @@ import (
 )
 
 // HintLargeRegexps explains the error of a query whose regular expressions can never get their memory.
-const HintLargeRegexps = "its regular expressions are too large for this member; use fewer groups, or + and * in " +
-	"place of a large count such as {999}"
+const HintLargeRegexps = "the query's regular expressions are too large for this member; use fewer groups, or + " +
+	"and * in place of a large repeat count such as {999}"
 
 // RegexpCost returns the memory that the regular expressions of a query take when it runs. Those of templates are
 // known only then, and are left out.

@@ -11,7 +11,7 @@ const (
 
 // ErrOutput is the error of a template whose text does not fit into the budget.
 var ErrOutput = errors.New(
-	"the template makes too much text: at most 4 MiB at a time and 16 MiB of one line are possible")
+	"the template produces too much text: the limits are 4 MiB per operation and 16 MiB per line")
 
 // Budget counts what all templates of a query do for one line. The zero value is an unused budget.
 type Budget struct {

@@ -32,7 +32,8 @@ func timeOf(v any) (time.Time, error) {
 		if t, err := time.Parse(time.RFC3339, v); err == nil {
 			return t, nil
 		}
-		return time.Time{}, fmt.Errorf("%s is no date: wanted RFC 3339 or seconds, milli-, micro- or nanoseconds since 1970; toDate reads other layouts", quoted(v))
+		return time.Time{}, fmt.Errorf("%s is not a date: expected RFC 3339 or Unix time in seconds, milli-, micro- "+
+			"or nanoseconds; use toDate for other layouts", quoted(v))
 	}
 	switch r := reflect.ValueOf(v); r.Kind() {
 	case reflect.Float32, reflect.Float64:
@@ -43,7 +44,7 @@ func timeOf(v any) (time.Time, error) {
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,
 		reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 	default:
-		return time.Time{}, fmt.Errorf("%s is no date", quoted(v))
+		return time.Time{}, fmt.Errorf("%s is not a date", quoted(v))
 	}
 	n, err := intOf(v)
 	return epoch(n), err
@@ -96,7 +97,8 @@ func unixToTime(v any) (time.Time, error) {
 	if t, ok := epochOfText(s); ok {
 		return t, nil
 	}
-	return time.Time{}, fmt.Errorf("%s is no time: wanted days (5 digits), seconds, milli-, micro- or nanoseconds since 1970", quoted(s))
+	return time.Time{}, fmt.Errorf("%s is not a time: expected days (5 digits), seconds, milli-, micro- or "+
+		"nanoseconds since 1970", quoted(s))
 }
 
 func toDate(layout, s string) (time.Time, error) { return dateIn(layout, time.Local, s) }
@@ -104,7 +106,8 @@ func toDate(layout, s string) (time.Time, error) { return dateIn(layout, time.Lo
 func toDateInZone(layout, zone, s string) (time.Time, error) {
 	loc, err := time.LoadLocation(zone)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("%s is no time zone: wanted UTC, Local or a name such as Europe/Berlin", quoted(zone))
+		return time.Time{}, fmt.Errorf("%s is not a time zone: expected UTC, Local or a name such as Europe/Berlin",
+			quoted(zone))
 	}
 	return dateIn(layout, loc, s)
 }
@@ -118,7 +121,7 @@ func dateIn(layout string, loc *time.Location, s string) (time.Time, error) {
 	if t, ok := epochOfText(s); ok {
 		return t, nil
 	}
-	return time.Time{}, fmt.Errorf("%s is no date of the layout %s", quoted(s), quoted(layout))
+	return time.Time{}, fmt.Errorf("%s is not a date of the layout %s", quoted(s), quoted(layout))
 }
 
 // sinceEpoch returns a function that prints a time as a number since 1970.
@@ -139,7 +142,7 @@ func unixNanos(v any) (string, error) {
 		return "", err
 	}
 	if y := t.Year(); y < 1678 || y > 2261 {
-		return "", errors.New("the date is too far away for nanoseconds")
+		return "", errors.New("the date is out of range for a nanosecond timestamp")
 	}
 	return strconv.FormatInt(t.UnixNano(), 10), nil
 }

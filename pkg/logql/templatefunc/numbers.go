@@ -95,7 +95,7 @@ func floatOfText(s string) (float64, error) {
 	return f, nil
 }
 
-func noNumber(v any) error { return fmt.Errorf("%s is no number", quoted(v)) }
+func noNumber(v any) error { return fmt.Errorf("%s is not a number", quoted(v)) }
 
 // quoted shows a value in an error, its beginning if it is long.
 func quoted(v any) string {

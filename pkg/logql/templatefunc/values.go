@@ -61,7 +61,7 @@ func readJSON(s string) (any, error) {
 		return nil, err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("there is more behind the document")
+		return nil, errors.New("unexpected data after the JSON document")
 	}
 	return withNumbers(v), nil
 }

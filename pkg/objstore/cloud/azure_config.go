@@ -86,10 +86,10 @@ func (c AzureConfig) target() (azureTarget, error) {
 	t := azureTarget{account: cmp.Or(words["accountname"], c.Account)}
 	var err error
 	if t.key, err = base64.StdEncoding.DecodeString(cmp.Or(words["accountkey"], c.AccountKey)); err != nil {
-		return t, errors.New("account_key is not in base64")
+		return t, errors.New("account_key is not valid base64")
 	}
 	if t.sas, err = url.ParseQuery(strings.TrimPrefix(words["sharedaccesssignature"], "?")); err != nil {
-		return t, errors.New("the SharedAccessSignature of connection_string is none")
+		return t, errors.New("connection_string has an invalid SharedAccessSignature")
 	}
 	if c.ConnectionString != "" && len(t.key) == 0 && len(t.sas) == 0 {
 		return t, errors.New("connection_string has neither AccountKey nor SharedAccessSignature")
@@ -97,7 +97,7 @@ func (c AzureConfig) target() (azureTarget, error) {
 	endpoint := words["blobendpoint"]
 	if endpoint == "" {
 		if t.account == "" || strings.ContainsAny(t.account, "/?#%: ") {
-			return t, fmt.Errorf("account_name %q is no name of an account", t.account)
+			return t, fmt.Errorf("account_name %q is not a valid account name", t.account)
 		}
 		suffix := cmp.Or(c.EndpointSuffix, cloud.suffix)
 		if s := words["endpointsuffix"]; s != "" {
@@ -105,7 +105,7 @@ func (c AzureConfig) target() (azureTarget, error) {
 		}
 		endpoint = cmp.Or(words["defaultendpointsprotocol"], "https") + "://" + t.account + "." + suffix
 	}
-	t.endpoint, err = httpEndpoint("the end point", endpoint)
+	t.endpoint, err = httpEndpoint("the endpoint", endpoint)
 	return t, err
 }
 
@@ -115,7 +115,7 @@ func (c AzureConfig) Validate() error {
 		return err
 	}
 	if c.Container == "" || strings.ContainsAny(c.Container, "/?#% ") {
-		return fmt.Errorf("container_name %q is no name of a container", c.Container)
+		return fmt.Errorf("container_name %q is not a valid container name", c.Container)
 	}
 	if id := c.Identity; id.Method == httpclient.AzureOAuth && (id.TenantID == "" || id.ClientID == "" || id.ClientSecret == "") {
 		return errors.New("use_service_principal needs tenant_id, client_id and client_secret")
@@ -139,7 +139,8 @@ func NewAzure(c AzureConfig, logger *slog.Logger, reg prometheus.Registerer) (ob
 		id.Method = cmp.Or(id.Method, httpclient.AzureSDK)
 		id.Authority = cmp.Or(id.Authority, azureClouds[c.Environment].authority)
 		if strings.HasPrefix(t.endpoint, "http://") {
-			return nil, errors.New("cannot set up Azure: a token is not sent by plain http")
+			return nil, errors.New("cannot set up Azure: refusing to send a token over plain http; use " +
+				"an https endpoint")
 		}
 		sign = id.Sign
 	}

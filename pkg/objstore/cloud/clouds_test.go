@@ -43,8 +43,8 @@ func TestAzureTargets(t *testing.T) {
 	f(AzureConfig{ConnectionString: "BlobEndpoint=https://a.example.org/;SharedAccessSignature=sv=1&sig=a%2Bb%3D"}, `https://a.example.org  "" a+b=`)
 	f(AzureConfig{ConnectionString: "UseDevelopmentStorage=true"}, fmt.Sprintf("http://127.0.0.1:10000/%s %[1]s %q ", emulatorAccount, mustKey(t)))
 	f(AzureConfig{ConnectionString: "AccountName=a"}, "connection_string has neither AccountKey nor SharedAccessSignature")
-	f(AzureConfig{Account: "a.b/c"}, `account_name "a.b/c" is no name of an account`)
-	f(AzureConfig{Account: "a", AccountKey: "hush!"}, "account_key is not in base64")
+	f(AzureConfig{Account: "a.b/c"}, `account_name "a.b/c" is not a valid account name`)
+	f(AzureConfig{Account: "a", AccountKey: "hush!"}, "account_key is not valid base64")
 	f(AzureConfig{Account: "a", Environment: "Moon"}, `environment "Moon" must be AzureGlobal, AzureChinaCloud, AzureGermanCloud or AzureUSGovernment`)
 	f(AzureConfig{Account: "a", Identity: httpclient.AzureAD{Method: httpclient.AzureOAuth}}, "use_service_principal needs tenant_id, client_id and client_secret")
 }

@@ -45,13 +45,14 @@ func DefaultGCSConfig() GCSConfig {
 // Validate checks the configuration without network requests.
 func (c GCSConfig) Validate() error {
 	if c.Bucket == "" || strings.ContainsAny(c.Bucket, "/?#% ") {
-		return fmt.Errorf("bucket_name %q is no name of a bucket", c.Bucket)
+		return fmt.Errorf("bucket_name %q is not a valid bucket name", c.Bucket)
 	}
 	if _, err := c.endpoint(); err != nil {
 		return err
 	}
 	if err := (&httpclient.Google{JSON: c.ServiceAccount}).Validate(); err != nil {
-		return errors.New("service_account must be the JSON text of a service account's key; a file is named by the variable GOOGLE_APPLICATION_CREDENTIALS")
+		return errors.New("service_account must be the JSON text of a service account's key; to use a " +
+			"file, set GOOGLE_APPLICATION_CREDENTIALS")
 	}
 	return c.validate()
 }

@@ -121,7 +121,7 @@ func (b *httpBucket) check(key string) error {
 	if err := objstore.CheckKey(key); err != nil || b.holds(key) {
 		return err
 	}
-	return fmt.Errorf("%w: %q cannot be in %s", objstore.ErrBadKey, key, b.name)
+	return fmt.Errorf("%w: %q is not a valid object name in %s", objstore.ErrBadKey, key, b.name)
 }
 
 // maxRefusal is how many bytes of an error response are read.
@@ -261,7 +261,7 @@ func (b *httpBucket) ListPage(ctx context.Context, l objstore.PageRequest) (objs
 	var found objstore.Page
 	if err == nil {
 		if found, err = b.page(body, l); err != nil {
-			err = &objstore.RequestError{Err: fmt.Errorf("cannot understand the answer: %w", err), Temporary: true}
+			err = &objstore.RequestError{Err: fmt.Errorf("cannot parse the response: %w", err), Temporary: true}
 		}
 	}
 	if err != nil {

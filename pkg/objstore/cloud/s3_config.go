@@ -104,7 +104,7 @@ func (c S3Config) Validate() error {
 	case c.StorageClass != "" && !slices.Contains(classes, types.StorageClass(c.StorageClass)):
 		return fmt.Errorf("storage_class %q: must be one of %v", c.StorageClass, classes)
 	case c.StallTimeout < 0 || c.HTTP.Timeout < 0 || c.HTTP.ResponseHeaderTimeout < 0 || c.HTTP.IdleConnTimeout < 0:
-		return errors.New("time-outs of S3 must not be negative")
+		return errors.New("S3 timeouts must not be negative")
 	}
 	return cmp.Or(c.SSE.validate(), c.Backoff.Validate())
 }

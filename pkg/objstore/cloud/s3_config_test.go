@@ -44,7 +44,7 @@ func TestS3ConfigValidate(t *testing.T) {
 	}
 	f(func(c *cloud.S3Config) { c.BucketNames = nil }, "bucketnames must be set")
 	f(func(c *cloud.S3Config) { c.BucketNames = []string{"a b"} }, "bucket's name must consist")
-	f(func(c *cloud.S3Config) { c.AccessKeyID = "" }, "must be given both or not at all")
+	f(func(c *cloud.S3Config) { c.AccessKeyID = "" }, "must be set together")
 	f(func(c *cloud.S3Config) { c.AccessKeyID, c.SecretAccessKey, c.SessionToken = "", "", "x" }, "session_token needs")
 	f(func(c *cloud.S3Config) { c.URL = "s3://key:S3CR3T@/b" }, "bad S3 URL")
 	f(func(c *cloud.S3Config) { c.URL = "s3://key:S3CR3T@/" }, "no host and no region")
@@ -52,7 +52,7 @@ func TestS3ConfigValidate(t *testing.T) {
 	f(func(c *cloud.S3Config) { c.URL, c.Region = "s3://key:S3CR3T@/b", "us-east-1" }, "keys, but no host")
 	f(func(c *cloud.S3Config) { c.URL = "s3:///bucket" }, "set endpoint or region")
 	f(func(c *cloud.S3Config) { c.URL, c.BucketNames = "s3:///", nil }, "bucketnames must be set")
-	f(func(c *cloud.S3Config) { c.Endpoint = "s3://key:S3CR3T@minio/b" }, "belongs into the key s3")
+	f(func(c *cloud.S3Config) { c.Endpoint = "s3://key:S3CR3T@minio/b" }, "belongs in the s3 key")
 	f(func(c *cloud.S3Config) { c.Endpoint = "key:S3CR3T@minio" }, "without credentials")
 	f(func(c *cloud.S3Config) { c.Endpoint = "mi nio" }, "letters, digits")
 	f(func(c *cloud.S3Config) { c.SignatureVersion = "v2" }, "only v4 is supported")

@@ -64,7 +64,7 @@ func loadS3Credentials(ctx context.Context, t s3Endpoint) (aws.Credentials, erro
 	loaded, err := base.Credentials.Retrieve(ctx)
 	if err != nil && strings.Contains(err.Error(), "parse failed of process output") {
 		// The SDK's error quotes the output, which may have the secret.
-		return loaded, errors.New("the output of credential_process is not the JSON of credentials")
+		return loaded, errors.New("the output of credential_process is not valid credentials JSON")
 	}
 	return loaded, err
 }

@@ -83,7 +83,7 @@ func (c S3Config) resolve() (s3Endpoint, error) {
 func (t *s3Endpoint) setCredentials(c S3Config, u S3URL) error {
 	switch {
 	case (c.AccessKeyID == "") != (c.SecretAccessKey == ""):
-		return errors.New("access_key_id and secret_access_key must be given both or not at all")
+		return errors.New("access_key_id and secret_access_key must be set together")
 	case c.AccessKeyID != "":
 		t.accessKeyID, t.secretAccessKey, t.credentialsFrom = c.AccessKeyID, c.SecretAccessKey, "access_key_id"
 	case u.AccessKeyID != "":
@@ -156,12 +156,14 @@ func splitEndpoint(endpoint string) (scheme, hostport, path string, err error) {
 	if before, after, ok := strings.Cut(endpoint, "://"); ok {
 		scheme, rest = strings.ToLower(before), after
 		if scheme != "http" && scheme != "https" {
-			return "", "", "", errors.New("endpoint must be a host or an http or https URL; an s3:// URL belongs into the key s3")
+			return "", "", "", errors.New("endpoint must be a host or an http or https URL; an s3:// URL belongs in " +
+				"the s3 key")
 		}
 	}
 	hostport, path, _ = strings.Cut(rest, "/")
 	if strings.ContainsAny(rest, "@?#") {
-		return "", "", "", errors.New("endpoint must be a host, maybe with a port and a path, without credentials or parameters")
+		return "", "", "", errors.New("endpoint must be a host, optionally with a port and a path, without " +
+			"credentials or parameters")
 	}
 	if err := checkHost(hostport); err != nil {
 		return "", "", "", fmt.Errorf("endpoint %q: %w", endpoint, err)

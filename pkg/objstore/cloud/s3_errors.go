@@ -73,7 +73,8 @@ func answerError(answer *awshttp.ResponseError, err error) error {
 	}
 	if e.Status < 300 {
 		// The response's body, a listing, was truncated or damaged.
-		return &objstore.RequestError{Status: e.Status, Err: fmt.Errorf("cannot understand the answer: %w", answer.Err), Temporary: true}
+		return &objstore.RequestError{Status: e.Status, Err: fmt.Errorf("cannot parse the response: %w",
+			answer.Err), Temporary: true}
 	}
 	if e.Status == http.StatusNotFound && e.Code != "NoSuchBucket" {
 		return objstore.ErrNotFound

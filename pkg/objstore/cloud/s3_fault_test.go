@@ -72,10 +72,10 @@ var faults = []fault{
 	{"internal error", faultproxy.Status(500, "InternalError", "oops"), "HTTP 500", false},
 	{"bad gateway", faultproxy.Status(502, "", ""), "HTTP 502", false},
 	{"request timeout", faultproxy.Status(400, "RequestTimeout", "too slow"), "400", false},
-	{"hang", faultproxy.Hang(), "no byte moved for too long", false},
+	{"hang", faultproxy.Hang(), "the transfer stalled", false},
 	{"reset", faultproxy.Reset(), "connection|broken pipe", false}, // a client that is still writing gets a broken pipe
 	{"lost answer", faultproxy.LoseAnswer(), "connection reset", false},
-	{"hang in body", faultproxy.HangInBody(100), "no byte moved for too long", true},
+	{"hang in body", faultproxy.HangInBody(100), "the transfer stalled", true},
 	{"truncated", faultproxy.Truncate(100), "EOF", true},
 	{"truncated by a reset", faultproxy.ResetInBody(100), "connection reset", true},
 	{"length too short", faultproxy.ShortLength(7), "", true},

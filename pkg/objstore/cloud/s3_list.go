@@ -120,7 +120,8 @@ func pageOf(out listed, l objstore.PageRequest) (objstore.Page, error) {
 	case !out.cut:
 		p.Next = ""
 	case p.Next == "" && last == "":
-		return objstore.Page{}, fmt.Errorf("cannot list objects under %q: a cut listing has neither a token for its next page nor a key", l.Prefix)
+		return objstore.Page{}, fmt.Errorf("cannot list objects under %q: a truncated listing has neither a "+
+			"continuation token nor a key", l.Prefix)
 	case p.Next == "":
 		p.Next = afterMark + last
 	}

@@ -98,7 +98,7 @@ func parseCredentials(userinfo string) (key, secret string, err error) {
 	case key == "" && secret == "":
 		return "", "", nil // Both came from unset variables: the default chain is meant.
 	case !ok || secret == "":
-		return "", "", fmt.Errorf("%w: it has an access key, but no secret behind a colon", ErrBadS3URL)
+		return "", "", fmt.Errorf("%w: it has an access key, but no secret after a colon", ErrBadS3URL)
 	case key == "":
 		return "", "", fmt.Errorf("%w: it has a secret, but no access key", ErrBadS3URL)
 	}
@@ -131,7 +131,7 @@ func checkHost(hostport string) error {
 			return errors.New("the host must be a name with at most one colon, before the port")
 		}
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-			return errors.New("the port behind the host must be a number from 1 to 65535")
+			return errors.New("the port after the host must be a number from 1 to 65535")
 		}
 		if host = name; strings.HasPrefix(hostport, "[") {
 			return checkIPv6(name)
@@ -145,7 +145,7 @@ func checkHost(hostport string) error {
 
 func checkIPv6(text string) error {
 	if ip, err := netip.ParseAddr(text); err != nil || !ip.Is6() {
-		return errors.New("what stands in brackets must be an IPv6 address")
+		return errors.New("the text in brackets must be an IPv6 address")
 	}
 	return nil
 }

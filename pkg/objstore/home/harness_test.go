@@ -262,7 +262,7 @@ func (m *member) requireDoubt(reason string) {
 
 func (m *member) requireReadOnly() {
 	m.t.Helper()
-	require.ErrorContains(m.t, m.Put(m.t.Context(), kind.Prefix+"refused", nil), "the home of the state")
+	require.ErrorContains(m.t, m.Put(m.t.Context(), kind.Prefix+"refused", nil), "the location of the state")
 }
 
 // settle runs the operator's command beside the running process.

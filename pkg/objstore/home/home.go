@@ -21,7 +21,7 @@ const (
 )
 
 // ErrUnsettled refuses a change of the state during a move, and in some cases of doubt.
-var ErrUnsettled = errors.New("nothing can be changed for now")
+var ErrUnsettled = errors.New("changes are temporarily disabled")
 
 // Config describes a kind of state and its stores.
 type Config struct {
@@ -133,9 +133,9 @@ func (h *Home) locateLocked(ctx context.Context) (*survey, action) {
 	switch {
 	case reason == nil:
 	case s.configured.err != nil:
-		at.doubt = fmt.Errorf("the home of the state %q is unknown: %w", h.cfg.Name, reason)
+		at.doubt = fmt.Errorf("the location of the state %q is unknown: %w", h.cfg.Name, reason)
 	default:
-		at.doubt = fmt.Errorf("the home of the state %q is in doubt, run %s: %w", h.cfg.Name, SettleCommand, reason)
+		at.doubt = fmt.Errorf("the location of the state %q is in doubt, run %s: %w", h.cfg.Name, SettleCommand, reason)
 	}
 	at.checked.Store(&began)
 	if ctx.Err() == nil { // A caller that has gone says nothing about the stores.

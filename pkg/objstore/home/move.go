@@ -18,7 +18,7 @@ import (
 var pointCarried = failpoint.New("home/carried", "state was copied to its new home, whose record does not say so yet")
 
 // errOvertaken ends a move that another member has finished.
-var errOvertaken = fmt.Errorf("%w: one of them has carried the state over", errWaiting)
+var errOvertaken = fmt.Errorf("%w: one of them has already moved the state", errWaiting)
 
 // move carries the state to the configured store. doc.go has the steps. If a move from the configured store was
 // interrupted, the state only stays there.

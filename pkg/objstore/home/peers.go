@@ -75,12 +75,12 @@ func (h *Home) mayMove(ctx context.Context, from *finding) error {
 	views, silent := h.ask(ctx, false)
 	// Nobody can write during an interrupted move, so it does not wait for the member that has begun it.
 	if len(silent) > 0 && from.State == stateHome {
-		return fmt.Errorf("%v answer", silent)
+		return fmt.Errorf("the members %v respond", silent)
 	}
 	for _, v := range views {
 		switch {
 		case v.Stores[0] != h.configured().Name():
-			return errors.New("all have the same configuration")
+			return errors.New("all members have the same configuration")
 		case v.Store == from.Name() && v.Member < h.cfg.Member:
 			return fmt.Errorf("%s has moved it", v.Member)
 		}

@@ -79,7 +79,7 @@ var explanations = map[string][2]string{
 	InvalidTenant:      {"Invalid tenant in X-Scope-OrgID, or several"},
 	NoCredentials:      {"No credentials (401)", usersFile},
 	InvalidCredentials: {"Invalid credentials (401)", usersFile},
-	TenantNotAllowed:   {"User named a tenant that is not theirs (403)", usersFile},
+	TenantNotAllowed:   {"User may not access the requested tenant (403)", usersFile},
 	WriteNotAllowed:    {"User may not write (403)", usersFile},
 	OtherSite:          {"Push from a web page of another site (403)", "logstore.allowed_origins"},
 	PasswordChecksBusy: {"Too many password checks at once"},

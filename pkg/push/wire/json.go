@@ -70,7 +70,7 @@ func (s *scanner) unexpected(wanted string) error {
 	if c := s.peek(); s.i < len(s.b) {
 		return s.fail("expected %s, found %q", wanted, c)
 	}
-	return s.fail("expected %s, found the end", wanted)
+	return s.fail("expected %s, found the end of the input", wanted)
 }
 
 // wrong skips a value of a wrong type and records that in s.bad. It returns an error only if there is no value at all.
@@ -207,7 +207,7 @@ func (s *scanner) quoted() ([]byte, error) {
 	from := s.i + 1
 	n := bytes.IndexByte(s.b[from:], '"')
 	if n < 0 {
-		return nil, s.fail("string without end")
+		return nil, s.fail("unterminated string")
 	}
 	end := from + n
 	if escape := bytes.IndexByte(s.b[from:end], '\\'); escape >= 0 {
@@ -216,7 +216,7 @@ func (s *scanner) quoted() ([]byte, error) {
 			return nil, s.fail("bad escape in string")
 		}
 		if end = from + escape + n; end == len(s.b) {
-			return nil, s.fail("string without end")
+			return nil, s.fail("unterminated string")
 		}
 		s.i = end + 1
 		return text[:len(text):len(text)], nil

@@ -83,7 +83,7 @@ func (d *jsonDecoder) unknown(keys *objectKeys, key []byte, wanted string) error
 // once records a key, and rejects it if the object had it before: its second value would replace the first one.
 func (d *jsonDecoder) once(seen *bool, key string) {
 	if *seen {
-		d.reject(d.i, "the key %q for the second time in one object", key)
+		d.reject(d.i, "duplicate key %q in an object", key)
 	}
 	*seen = true
 }
@@ -230,7 +230,7 @@ func (d *jsonDecoder) value() error {
 		return err
 	}
 	if d.at < 2 {
-		d.reject(at, "a value of %d items, expected a time and a line", d.at)
+		d.reject(at, "an entry has too few items (%d), expected a time and a line", d.at)
 	}
 	return d.endEntry(stream)
 }
@@ -278,7 +278,7 @@ func (d *jsonDecoder) surplusItem() error {
 	isString := d.peek() == '"'
 	k, err := d.skipUnknown(nil, pushEntries)
 	if k.entries > 0 || isString && !k.empty {
-		d.reject(k.at, "a value with text in item %d, expected a time, a line and metadata", d.at)
+		d.reject(k.at, "an entry has unexpected text in item %d, expected a time, a line and metadata", d.at)
 	}
 	return err
 }
@@ -309,7 +309,7 @@ func (d *jsonDecoder) nanoseconds() (int64, error) {
 		ts, err = parseFloatTime(str(text))
 	}
 	if err != nil {
-		d.reject(at, "a time that is no integer of nanoseconds in a string: %q%s",
+		d.reject(at, "the time is not a string with an integer number of nanoseconds: %q%s",
 			excerpt(text), unitHint(text))
 	}
 	return ts, nil
@@ -404,7 +404,7 @@ func (d *jsonDecoder) oldTime() (int64, error) {
 	}
 	t, err := time.Parse(time.RFC3339Nano, str(text))
 	if err != nil || t.Year() < 1678 || t.Year() > 2261 {
-		d.reject(at, "ts that is no time in RFC 3339: %q%s", excerpt(text), unitHint(text))
+		d.reject(at, "ts is not a time in RFC 3339 format: %q%s", excerpt(text), unitHint(text))
 		return 0, nil
 	}
 	return t.UnixNano(), nil

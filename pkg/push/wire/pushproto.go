@@ -231,7 +231,7 @@ func decodeTimestamp(b []byte) (int64, error) {
 		return 0, fmt.Errorf("%w: %d s", ErrTimestamp, sec)
 	}
 	if nanos < 0 || nanos >= 1_000_000_000 {
-		return 0, fmt.Errorf("%w: %d ns are no part of a second", ErrTimestamp, nanos)
+		return 0, fmt.Errorf("%w: %d ns is not a valid fraction of a second", ErrTimestamp, nanos)
 	}
 	return sec*1_000_000_000 + nanos, nil
 }

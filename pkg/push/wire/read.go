@@ -46,7 +46,8 @@ func (r *PushRequest) readPush(body io.Reader, h Header, o Options, media string
 		r.spare, err = unsnappy(r.spare[:cap(r.spare)], b, o)
 		if errors.Is(err, errSnappy) && looksLikeJSON(b) {
 			if media != typeForm {
-				return fmt.Errorf("%w: the body is JSON, but its header Content-Type is %s: it must be %s", err, truncate.Short(media), typeJSON)
+				return fmt.Errorf("%w: the body is JSON, but its Content-Type header is %s: it must be %s",
+					err, truncate.Short(media), typeJSON)
 			}
 			isJSON, err = true, nil
 			break

@@ -47,14 +47,14 @@ func TestUnknownKeysOfPushes(t *testing.T) {
 	stream(`"line":"x"`, 0, `"line"`)
 	stream(`"values":[[$,"x"]],"more":[[$,"y"]]`, 1, `"more"`)
 	stream(`"values":[],"entrys":[{"line":"y","ts":$}]`, 0, `"entrys"`)
-	stream(`"values":[[$,"x"]],"stream":{"a":"d"},"values":[[$,"y"]]`, 0, `"stream" for the second time`)
+	stream(`"values":[[$,"x"]],"stream":{"a":"d"},"values":[[$,"y"]]`, 0, `duplicate key "stream"`)
 
 	stream(`"values":[[$,"x",{},{"parsed":"1"}]]`, 1, "")
 	stream(`"values":[[$,"x",{},$,"y"],[$,"z"]]`, 1, "text in item 4")
 	stream(`"values":[[$,"x",null,[$,"y"]]]`, 0, "text in item 4")
 	stream(`"entries":[{"ts":$},{"ts":$,"line":"x","level":"info"}]`, 2, "")
 	stream(`"entries":[{"ts":$,"message":"x"},{"ts":$,"line":"y"}]`, 1, `expected the key "line"`)
-	stream(`"entries":[{"ts":$,"line":"x","line":"y"}]`, 0, `"line" for the second time`)
+	stream(`"entries":[{"ts":$,"line":"x","line":"y"}]`, 0, `duplicate key "line"`)
 
 	stream(`"values":[["1768867201.5","x"]]`, 0, "looks like seconds")
 	stream(`"values":[[1768867201000,"x"]]`, 0, "looks like milliseconds")

@@ -15,7 +15,7 @@ import (
 var ErrUnavailable = errors.New("ingester unavailable")
 
 // ErrNoMember is the error of a push for which the ring has no member.
-var ErrNoMember = fmt.Errorf("%w: no member of the ring takes pushes", ErrUnavailable)
+var ErrNoMember = fmt.Errorf("%w: no member of the ring accepts pushes", ErrUnavailable)
 
 // RejectionKind is the reason why an ingester rejected entries.
 type RejectionKind uint8

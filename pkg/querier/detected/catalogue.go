@@ -16,10 +16,11 @@ import (
 
 // PartialCatalogue is the warning of a list of fields that may be incomplete.
 const PartialCatalogue = "the list of fields is partial: the lines have too many distinct keys, or too many lines " +
-	"have no catalogue of fields yet; select fewer streams or a shorter time range"
+	"have not had their fields indexed yet; select fewer streams or a shorter time range"
 
 // noCatalogue is the warning after an error. The log of queries has the error.
-const noCatalogue = "the fields are only those of the newest lines: the catalogue of the time range could not be read"
+const noCatalogue = "only the fields of the newest lines are listed: the field catalogue for the time range could " +
+	"not be read"
 
 // arrayType is the type of a JSON array. Loki lists no arrays, since the parser makes no label of them.
 const arrayType = "array"

@@ -76,7 +76,7 @@ func TestFieldsWithoutCatalogue(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	require.Len(t, gathered.List(), 1)
-	require.Contains(t, gathered.List()[0], "only those of the newest lines")
+	require.Contains(t, gathered.List()[0], "only the fields of the newest lines")
 }
 
 // failingAfterOne is a source that fails all selections after the first one.

@@ -16,8 +16,8 @@ const (
 	fieldSample = 1000
 	levelField  = "detected_level"
 	// noSample is the warning after an error. The log of queries has the error.
-	noSample = "the answer is only that of the newest lines: the rest of the time range could not be read; " +
-		"select fewer streams or a shorter time range"
+	noSample = "the result covers only the newest lines: the rest of the time range could not be read; select fewer " +
+		"streams or a shorter time range"
 )
 
 // widening adds to a set what the whole time range has beyond its newest lines.

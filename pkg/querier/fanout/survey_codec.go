@@ -13,7 +13,7 @@ import (
 
 // pkg/querier/FORMAT.md describes the messages.
 
-var errSurvey = errors.New("cannot read a survey of members")
+var errSurvey = errors.New("cannot decode a member's summary of its recent data")
 
 func appendInterval(b []byte, i model.Interval) []byte {
 	return binary.AppendVarint(binary.AppendVarint(b, i.Start), i.End)

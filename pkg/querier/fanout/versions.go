@@ -36,7 +36,7 @@ type DataVersions struct {
 	memory memoryHoldings
 }
 
-var errInterval = errors.New("an interval is sixteen bytes")
+var errInterval = errors.New("an interval must be 16 bytes long")
 
 var intervalCodec = cluster.Codec[model.Interval]{
 	Encode: func(i model.Interval) ([]byte, error) {

@@ -19,7 +19,7 @@ var (
 	// ErrOutstanding is returned when more queries of a tenant wait than may.
 	ErrOutstanding = errors.New("too many outstanding requests")
 	// ErrWaited is wrapped by the error of a run whose time was over while it waited.
-	ErrWaited = errors.New("no turn in time")
+	ErrWaited = errors.New("timed out waiting in the query queue")
 )
 
 // Queue bounds the runs that have begun, because each of them takes some memory that no budget counts. It has several
@@ -132,7 +132,7 @@ func (q *Queue) Acquire(ctx context.Context, tenant string, span int64) (release
 	if q.maxWaiting > 0 && len(t.waiting) >= q.maxWaiting {
 		n := len(t.waiting)
 		q.mu.Unlock()
-		return nil, fmt.Errorf("%w: %d queries of the tenant wait already (max_outstanding_per_tenant)", ErrOutstanding, n)
+		return nil, fmt.Errorf("%w: the tenant's queue is full at %d (max_outstanding_per_tenant)", ErrOutstanding, n)
 	}
 	t.waiting = append(t.waiting, w)
 	q.length.Inc()

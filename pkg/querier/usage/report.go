@@ -89,8 +89,8 @@ func (r *Reporter) storedAndRefused(ctx context.Context, ids []string, operator 
 	report := &Report{Restricted: len(q.Tenants) == 0}
 	unrestricted := len(q.Tenants) == len(ids)
 	if !report.Restricted && !unrestricted {
-		querier.Warn(ctx, "in the tenants that a label policy restricts, stored bytes are left out, "+
-			"and refused lines are only those of the allowed streams")
+		querier.Warn(ctx, "for tenants restricted by a label policy, stored bytes are hidden, and refused lines are "+
+			"counted only for the allowed streams")
 	}
 	if operator && unrestricted {
 		q.Disks, q.DiscardsOf = true, []string{discards.UnknownTenant}

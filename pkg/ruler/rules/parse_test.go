@@ -94,7 +94,7 @@ func TestParseDocuments(t *testing.T) {
 	_, errs = ParseFile([]byte(group + "---\n" + group))
 	require.Len(t, errs, 1)
 	require.ErrorContains(t, errs[0], "is repeated")
-	for text, want := range map[string]string{"```yaml\n" + group + "```\n": "code fence of Markdown", "groups: []\n# f\xfcr\n": "not UTF-8"} {
+	for text, want := range map[string]string{"```yaml\n" + group + "```\n": "Markdown code fence", "groups: []\n# f\xfcr\n": "not UTF-8"} {
 		_, errs = ParseFile([]byte(text))
 		require.Len(t, errs, 1, text)
 		require.ErrorContains(t, errs[0], want)

@@ -102,7 +102,7 @@ func (d *Delivery) validate() error {
 	hours := d.allHours()
 	invalid := func(s Span) bool { return s[0] >= s[1] || s[0] < -maxHour || s[1] > maxHour }
 	if !validID(d.ID) || len(d.Streams) != filterBytes || len(hours) == 0 || slices.ContainsFunc(hours, invalid) {
-		return errors.New("a delivery has no valid id, streams or hours")
+		return errors.New("a record of uploaded lines has no valid id, streams or hours")
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func decode(text []byte, v any, version *int) error {
 	if err := json.Unmarshal(text, v); err != nil || *version == formatVersion {
 		return err
 	}
-	return fmt.Errorf("its version is %d, not %d", *version, formatVersion)
+	return fmt.Errorf("its version is %d, expected %d", *version, formatVersion)
 }
 
 func parseReceipt(text []byte) (*Receipt, error) {
@@ -138,7 +138,7 @@ func parseFile(text []byte) (file, error) {
 	}
 	for _, d := range f.Deliveries {
 		if d == nil {
-			return file{}, errors.New("a delivery is null")
+			return file{}, errors.New("a record of uploaded lines is null")
 		}
 		if err := d.validate(); err != nil {
 			return file{}, err

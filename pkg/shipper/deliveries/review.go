@@ -184,7 +184,7 @@ func (t *Tracker) end(ctx context.Context, id string) {
 	t.mu.Unlock()
 
 	if wasLogged {
-		t.deps.Log.Info("lines in another bucket cause no warning any more", "delivery", id)
+		t.deps.Log.Info("the warning about lines in another bucket was cleared", "delivery", id)
 		_ = t.deps.Stores.Notes.Delete(ctx, strayKey(id)) // The next reader of the stray tries again.
 	}
 }

@@ -260,7 +260,7 @@ func (b *Bucket) has(ctx context.Context, c schema.ChunkName) (bool, error) {
 func (b *Bucket) temp(pattern string) (string, error) {
 	f, err := os.CreateTemp(b.Dir, strings.ReplaceAll(pattern, "/", "-")+"-*")
 	if err != nil {
-		return "", fmt.Errorf("cannot make room for an index file: %w", err)
+		return "", fmt.Errorf("cannot create temporary storage for an index file: %w", err)
 	}
 	return filepath.Clean(f.Name()), f.Close()
 }

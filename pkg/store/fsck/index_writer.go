@@ -26,7 +26,7 @@ const entriesOfUpload = 25 * batchSize
 func (b *Bucket) WithIndex(ctx context.Context, uploader string, fn func(Index) error) error {
 	file, err := os.CreateTemp(b.Dir, "entries-*")
 	if err != nil {
-		return fmt.Errorf("cannot make room for the index: %w", err)
+		return fmt.Errorf("cannot create a temporary file for the index: %w", err)
 	}
 	defer os.Remove(file.Name())
 	defer file.Close()

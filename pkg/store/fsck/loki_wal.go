@@ -70,11 +70,11 @@ func (w *LokiWAL) Check(ctx context.Context, b Bucket) error {
 	missing, all, err := w.unflushed(ctx, &b)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s (ingester.wal.dir) has a write-ahead log of Loki, which is not replayed, and may have "+
-			"lines that the bucket lacks: %w. %s", w.dir, err, advice)
+		return fmt.Errorf("%s (ingester.wal.dir) contains a write-ahead log written by Loki, which is not replayed, "+
+			"and may have lines that the bucket lacks: %w. %s", w.dir, err, advice)
 	case missing > 0:
-		return fmt.Errorf("%s (ingester.wal.dir) has a write-ahead log of Loki, which is not replayed: the bucket "+
-			"lacks the last lines of %d of its %d streams. %s", w.dir, missing, all, advice)
+		return fmt.Errorf("%s (ingester.wal.dir) contains a write-ahead log written by Loki, which is not replayed: "+
+			"the bucket lacks the last lines of %d of its %d streams. %s", w.dir, missing, all, advice)
 	}
 	return nil
 }

@@ -104,7 +104,7 @@ func applyDeletes(filters []*deletes.Filter, c *chunk.Chunk) (rest *chunk.Chunk,
 func (c *Copy) rewrite(ctx context.Context, name schema.ChunkName, opened *chunk.Chunk) (left *chunk.Chunk, as schema.ChunkName, object []byte, changed bool, err error) {
 	rest, ref, object, changed, err := applyDeletes(c.Deletions[name.Key()], opened)
 	if err != nil {
-		return nil, name, nil, changed, fmt.Errorf("cannot take deleted lines out of chunk %s: %w", name.Key(), err)
+		return nil, name, nil, changed, fmt.Errorf("cannot remove deleted lines from chunk %s: %w", name.Key(), err)
 	}
 	if !changed || rest == nil {
 		return nil, name, nil, changed, nil

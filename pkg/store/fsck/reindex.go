@@ -68,7 +68,7 @@ func (c *Copy) Run(ctx context.Context, chunks []schema.ChunkName) (*Indexed, er
 		}
 		if c.Write && len(r.entries) > 0 {
 			if err := c.Index.Put(ctx, r.entries); err != nil {
-				return r.out, fmt.Errorf("cannot index %d chunks: %w", len(r.entries), err)
+				return r.out, fmt.Errorf("cannot index chunks (%d in the batch): %w", len(r.entries), err)
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // errBad ends a scan at the first missing chunk.
-var errBad = errors.New("the index file names a chunk that is gone")
+var errBad = errors.New("the index file references a missing chunk")
 
 // NeedsRebuild reports whether an index file is damaged, or references a chunk that is not in the bucket. there has the
 // content keys of the listed chunks.

@@ -36,7 +36,7 @@ func (b *Bucket) FinishedRestore(ctx context.Context) (*snapshot.Restore, error)
 			return record, err
 		}
 	}
-	return nil, fmt.Errorf("%s has a part of snapshot %s: %w", b.NewestIndex().Name(), record.Snapshot,
+	return nil, fmt.Errorf("%s contains a partial restore of snapshot %s: %w", b.NewestIndex().Name(), record.Snapshot,
 		ErrUnfinishedRestore)
 }
 

@@ -62,7 +62,7 @@ func (l *tenantListing) List(
 
 	tenants, err := l.tenants(ctx)
 	if err != nil {
-		return fmt.Errorf("the bucket may not be listed whole, and its tenants are unknown: %w", err)
+		return fmt.Errorf("the bucket cannot be listed in full (access denied), and its tenants are unknown: %w", err)
 	}
 	l.denied(l.Name())
 	ownDirectory, _, _ := strings.Cut(skipstore.BundlePrefix, "/")

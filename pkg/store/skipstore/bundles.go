@@ -266,7 +266,8 @@ func (s *Store) openBundle(ctx context.Context, b objstore.Bucket, info *bundleI
 func (s *Store) takeDirectory(info *bundleInfo, middle []byte) (*skipindex.Bundle, error) {
 	d, err := skipindex.OpenBundle(middle, info.Tenant)
 	if err == nil && (int64(d.Size()) != info.Size || d.Layout() != info.BundleLayout) {
-		err = fmt.Errorf("%w: bundle of %d bytes instead of %d, or its middle is elsewhere", skipindex.ErrCorrupt, info.Size, d.Size())
+		err = fmt.Errorf("%w: bundle has %d bytes instead of %d, or an unexpected layout",
+			skipindex.ErrCorrupt, info.Size, d.Size())
 	}
 	if err != nil {
 		s.markDamaged(info)

@@ -29,7 +29,7 @@ func (s *Store) Rebuild(ctx context.Context, ref model.ChunkRef, object []byte) 
 		return nil, ctx.Err()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot describe chunk %s: %w", schema.ContentKey(ref), err)
+		return nil, fmt.Errorf("cannot build the skip index of chunk %s: %w", schema.ContentKey(ref), err)
 	}
 
 	// A whole bucket would evict what queries need. So the cache only replaces its records, also negative ones.

@@ -88,7 +88,7 @@ func (s *Store) PutDescribed(ctx context.Context, ref model.ChunkRef, object []b
 	}
 	o, err := s.cfg.Describe(object, ref, known)
 	if err != nil {
-		return fmt.Errorf("cannot describe chunk %s: %w", schema.ContentKey(ref), err)
+		return fmt.Errorf("cannot build the skip index of chunk %s: %w", schema.ContentKey(ref), err)
 	}
 	s.put(ref, o)
 	data := o.Append(nil)

@@ -18,10 +18,11 @@ var advice = []struct {
 }{
 	{backup.ErrRefused, "", true},
 	{backup.ErrEmptySource, "; check -config.file, or flush a new store with -addr", true},
-	{backup.ErrNoBackup, " (is it mounted?); only a run without -existing begins a new one", false},
-	{backup.ErrBadSnapshot, "; -snapshot chooses another one", false},
-	{fsck.ErrUnfinishedRestore, ": run logstore restore again. If the store has new lines since, restore the missing " +
-		"days into a spare directory, migrate them, and remove the object __logstore__/restore.json", false},
+	{backup.ErrNoBackup, " (is it mounted?); to start a new backup, run without -existing", false},
+	{backup.ErrBadSnapshot, "; choose another one with -snapshot", false},
+	{fsck.ErrUnfinishedRestore, ": run logstore restore again. If the store has received new lines since then, " +
+		"restore the missing days into a spare directory, migrate them, and remove " +
+		"the object __logstore__/restore.json", false},
 	{migrate.ErrSameTable, "", true},
 	{migrate.ErrUnknownPast, ". Run this command with -copy-deleted to copy such lines, or with -skip-deleted to " +
 		"leave them out. The flag applies to all of these requests. If the lines of one must stay deleted, send the " +

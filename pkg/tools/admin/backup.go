@@ -20,23 +20,23 @@ import (
 const backupHelp = `
 Writes a snapshot of the store to DIRECTORY. To back up to a bucket instead, name it with -to.config.file: a
 configuration file with credentials of its own, whose newest period has that bucket as its object_store. The destination
-must be empty or hold earlier snapshots of this store. Give a nightly job -existing, so that it fails if its share is
+must be empty or hold earlier snapshots of this store. Use -existing in a nightly job, so that it fails if its share is
 not mounted.
 
-A snapshot has the lines of all tenants and periods, the delete requests, the retention in force, the rule groups of the
-API, the state of alerts and the saved queries. It does not have the configuration, the runtime file, the users file or
-rule files. Skip indexes are left out, too: the restored store builds them again.
+A snapshot contains the lines of all tenants and periods, the delete requests, the retention in force, the rule groups
+of the API, the state of alerts and the saved queries. It does not contain the configuration, the runtime file, the
+users file or rule files. Skip indexes are left out, too: the restored store builds them again.
 
 The command only reads the store's bucket. The store may be running or stopped, and may be Loki. With -addr, all members
-first flush the lines that they have in memory. That needs the scope admin, and the address of each member in the ring
+first flush the lines that they have in memory. That needs the admin scope, and the address of each member in the ring
 must be reachable.
 
-Snapshots share their chunks, so a run copies only the new ones. A snapshot counts only once it is complete. The oldest
-snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last
+Snapshots share their chunks, so a run copies only the new ones. A snapshot is valid only once it is complete. The
+oldest snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last
 snapshot with them is removed. Only one backup runs to a destination at a time.
 
 If the store has lost any lines of a tenant's day, and no retention or delete request explains it, the last snapshot
-with that day stays in addition. Each run names the day, until it is restored or -accept-loss gives it up.
+with that day is also kept. Each run reports the day until you restore it or pass -accept-loss.
 
 The exit code is 3 if the snapshot is complete, but a day is lost, a chunk of the store cannot be read, a member could
 not be flushed, or old snapshots could not be removed. -list shows the snapshots. -verify reads all their chunks back,
@@ -76,12 +76,13 @@ func (c *backupCommand) register(set *flag.FlagSet) {
 	c.flags(set)
 	c.client.Register(set)
 	addr := set.Lookup("addr")
-	addr.Usage, c.addr = "`URL` of the store, whose members are flushed first; without it none is", addr.Value
+	addr.Usage, c.addr = "`URL` of the store; if set, all members are flushed before the backup", addr.Value
 	set.StringVar(&c.toFile, "to.config.file", "", "configuration `file` that names a bucket as the destination")
 	set.IntVar(&c.cfg.Keep, "keep", 7, "`number` of snapshots to keep")
 	set.IntVar(&c.parallel, "parallel", 16, "maximum number of chunks copied in parallel")
 	set.BoolVar(&c.cfg.Existing, "existing", false, "fail if the destination has no backup yet")
-	set.BoolVar(&c.cfg.AcceptLoss, "accept-loss", false, "give up the days that the store has lost")
+	set.BoolVar(&c.cfg.AcceptLoss, "accept-loss", false,
+		"accept that the store has lost days, and stop keeping extra snapshots for them")
 	set.BoolVar(&c.list, "list", false, "only list the snapshots")
 	set.BoolVar(&c.verify, "verify", false, "only check the snapshots and all their chunks")
 }
@@ -93,7 +94,7 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 	case c.parallel < 1:
 		return cli.Usagef("-parallel must be at least 1")
 	case c.list && c.verify:
-		return cli.Usagef("-list and -verify exclude each other")
+		return cli.Usagef("-list and -verify cannot be used together")
 	}
 	place, err := c.backupPlace(o, args, "to.config.file", c.toFile)
 	if err != nil {
@@ -216,7 +217,7 @@ func ruleFiles(ctx context.Context, b *opened) ([]string, error) {
 func (c *backupCommand) inspect(ctx context.Context, o *cli.IO, place *backupPlace) error {
 	scratch, err := os.MkdirTemp("", "logstore-tool-")
 	if err != nil {
-		return fmt.Errorf("cannot make a temporary directory: %w", err)
+		return fmt.Errorf("cannot create a temporary directory: %w", err)
 	}
 	defer os.RemoveAll(scratch)
 	set, err := place.open(scratch, false)

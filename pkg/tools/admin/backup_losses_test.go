@@ -244,7 +244,7 @@ func TestLostDayIsHeldUntilItIsBack(t *testing.T) {
 	restore := []string{
 		"restore", "-config.file=" + n.config("spare"), "-from.config.file=" + n.config("backup"), "-to=" + day,
 	}
-	require.Contains(t, n.run(cli.ExitUsage, restore...), "which snapshot "+first.Name+" has")
+	require.Contains(t, n.run(cli.ExitUsage, restore...), "which snapshot "+first.Name+" still has")
 	n.run(cli.ExitOK, append(restore, "-snapshot="+first.Name)...)
 	n.run(cli.ExitOK, "migrate", "-write", "-config.file="+n.config("spare"), "-to.config.file="+n.file)
 	require.Equal(t, before, n.lines(n.file))

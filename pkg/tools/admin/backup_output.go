@@ -75,7 +75,7 @@ func (r *backupResult) write(o *cli.IO, asJSON bool) error {
 // describeRotation adds what has left the backup, and what has not.
 func (r *backupResult) describeRotation(out *text) {
 	out.count(int64(len(r.RemovedSnapshots)), "old snapshot", "removed")
-	out.count(int64(r.RemovedChunks), "chunk", "removed that no snapshot needs")
+	out.count(int64(r.RemovedChunks), "chunk", "removed (no longer in any snapshot)")
 	out.lostDays(r.Lost)
 	for _, day := range r.GivenUp {
 		fmt.Fprintf(out, "given up: %s of tenant %s\n", day.Day, day.Tenant)
@@ -84,8 +84,8 @@ func (r *backupResult) describeRotation(out *text) {
 
 func (r *backupResult) adviceOnLoss() string {
 	return fmt.Sprintf("the store has lost lines of %s, and no retention or delete request explains it. One possible "+
-		"cause is a retention that was raised after they had expired. The last "+
-		"snapshot with these lines stays until you restore them, or give them up with -accept-loss",
+		"cause is a retention that was raised after they had expired. The last snapshot with these lines stays until "+
+		"you restore them, or accept the loss with -accept-loss",
 		plural(int64(len(r.Lost)), "day"))
 }
 
@@ -156,10 +156,11 @@ func (t *text) review(v *backup.RequestReview) {
 			}
 		}
 	}
-	list(v.Pending, "These delete requests are pending. They hide their lines, and the store may carry them out\n"+
+	list(v.Pending, "These delete requests are pending. They hide their lines, and the store may process them\n"+
 		"as soon as it starts. To stop one, start the store with deletion_mode: filter-only in\n"+
 		"limits_config, and run logstore delete cancel -force ID.")
-	list(v.Later, "Only later snapshots have these delete requests, so their lines are back. Create those that you\n"+
-		"still want again with logstore delete create.")
+	list(v.Later, "Only later snapshots have these delete requests, so their lines were restored. Recreate the "+
+		"requests\n"+
+		"that you still need with logstore delete create.")
 	t.WriteString("\nDelete requests that were made after the newest snapshot are not known: create them again.\n")
 }

@@ -36,11 +36,12 @@ type backupPlace struct {
 func (t *target) backupPlace(o *cli.IO, args []string, flagName, file string) (*backupPlace, error) {
 	hasDirectory := len(args) > 0 && args[0] != ""
 	if hasDirectory == (file != "") {
-		return nil, cli.Usagef("name the backup either by DIRECTORY or by -%s", flagName)
+		return nil, cli.Usagef("specify the backup with either DIRECTORY or -%s", flagName)
 	}
 	if hasDirectory {
 		if strings.Contains(args[0], "://") {
-			return nil, cli.Usagef("DIRECTORY cannot be a URL: name a bucket by a configuration file in -%s", flagName)
+			return nil, cli.Usagef("DIRECTORY cannot be a URL: to use a bucket, pass a configuration file with -%s",
+				flagName)
 		}
 		return &backupPlace{where: config.ObjectStore{Kind: config.KindFilesystem, Directory: args[0]}}, nil
 	}

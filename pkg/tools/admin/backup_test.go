@@ -325,7 +325,7 @@ func TestBackupRefuses(t *testing.T) {
 		"in the directory":         {source, filepath.Join(r.dir, "link", "live", "new")},
 		"in the bucket of":         {source, inBucket},
 		"lies inside the backup":   {source, r.dir},
-		"either by DIRECTORY":      {source},
+		"either DIRECTORY":         {source},
 		"cannot be a URL":          {source, "s3://backup"},
 		"-keep must be at least 1": {source, "-keep=0", taken},
 		"right directory":          {"-list", filepath.Join(r.dir, "new")},

@@ -17,15 +17,15 @@ func Check() *cli.Command {
 	var quick bool
 	var grace time.Duration
 	return &cli.Command{
-		Name: "check", Summary: "compare the index with the chunks, both ways",
+		Name: "check", Summary: "check that the index and the chunks are consistent",
 		Help: `
-Reads every index table and every chunk of the days and reports
+Reads every index table and every chunk of the selected days, and reports:
 
-  missing-object  the index names a chunk that is not in the bucket
-  not-indexed     a chunk is in the bucket and no table of a day that it touches names it, unless all of its
-                  entries are in others or were deleted
-  missing-rows    a chunk is named, but rows that lead to it are missing
-  damaged-chunk   a chunk is not what its key and its checksums say, is archived, or cannot be read from its disk
+  missing-object  the index references a chunk that is not in the bucket
+  not-indexed     a chunk is in the bucket but not in the index of any day that it covers (not reported if all its
+                  entries are in other chunks or were deleted)
+  missing-rows    a chunk is indexed, but some of its index rows are missing
+  damaged-chunk   a chunk does not match its key or checksums, is archived, or cannot be read from its disk
   damaged-index   an index file cannot be read
   bad-row         a row of an index file cannot be read
   other-bucket    a member has written lines to another bucket, and has been started with this one since
@@ -33,20 +33,20 @@ Reads every index table and every chunk of the days and reports
 To bring missing and damaged chunks back from a backup, run logstore restore for their days into a spare directory, and
 then logstore migrate.
 
-It is read-only. Chunks younger than -grace may lack their index rows: a running store uploads these up to a quarter of
+The command is read-only. Chunks younger than -grace may lack their index rows: a running store uploads these up to a quarter of
 an hour after the chunks.
 
 Retention, delete requests and merges take chunks out of the index first, and remove the objects later. Lists in the
 bucket (__logstore__/compactor/marks) say which chunks these are. They are counted, and not reported as problems. Loki keeps such
-lists on the disk of its compactor. What it took out and did not remove may be reported as not-indexed.
+lists on the disk of its compactor. Chunks that Loki has marked but not yet deleted may be reported as not-indexed.
 
   logstore check -config.file=loki.yaml -from 2026-01-10 -to 2026-01-12
   logstore check -config.file=loki.yaml -quick -json`,
 		Flags: func(set *flag.FlagSet) {
 			t.flags(set)
 			t.dayFlags(set)
-			set.BoolVar(&quick, "quick", false, "compare only names and open no chunk")
-			set.DurationVar(&grace, "grace", 30*time.Minute, "`age` up to which a chunk need not be indexed")
+			set.BoolVar(&quick, "quick", false, "compare only chunk names, without reading the chunks")
+			set.DurationVar(&grace, "grace", 30*time.Minute, "do not report unindexed chunks younger than this `age`")
 		},
 		Run: func(ctx context.Context, o *cli.IO, _ []string) error {
 			b, err := t.open(o)
@@ -91,13 +91,14 @@ func writeReportText(o *cli.IO, r *fsck.Report) error {
 		plural(int64(r.Chunks), "object"), bytesize.FormatIEC(r.ChunkBytes), r.Entries)
 	out.count(int64(r.Young), "chunk", "not indexed yet, younger than -grace")
 	out.count(int64(r.Leaving), "chunk", "about to be removed: taken out of the index by retention, a delete request or a merge")
-	out.count(int64(r.Redundant), "chunk", "not indexed, whose entries are all in others or deleted: left by a crash, and harmless")
+	out.count(int64(r.Redundant), "chunk",
+		"not indexed, but harmless: left by a crash, with all entries deleted or stored in other chunks")
 	if r.Bundles > 0 {
 		fmt.Fprintf(&out, "%s with a skip index, in %s (%s)\n", plural(int64(r.Described), "chunk"), plural(int64(r.Bundles), "bundle"), bytesize.FormatIEC(r.BundleBytes))
 	}
 	out.count(int64(r.Strays), "sidecar", "of an older version: never read, and removed by the compactor")
 	out.count(int64(r.Own), "object", "of logstore's own: locks, manifests, delete requests")
-	out.count(int64(r.Others), "other object", "no part of the store's data")
+	out.count(int64(r.Others), "other object", "not part of the store's data")
 	if r.ProblemsAll == 0 {
 		out.WriteString("no problem found\n")
 	}

@@ -56,13 +56,14 @@ func inspectChunk() *cli.Command {
 	return &cli.Command{
 		Name: "chunk", Args: "KEY|FILE...", Summary: "show the header, the blocks and the lines of chunks",
 		Help: `
-KEY is the key of a chunk as queries, errors and check name it, in the bucket of -config.file; FILE is an object on the disk.
+KEY is the key of a chunk in the bucket of -config.file, as shown in warnings, errors and logstore check.
+FILE is a chunk file on disk.
 
   logstore inspect chunk -config.file=loki.yaml acme/39f314664f94044d/19baa5a3fff:19baa5a4000:a2bd1dff
   logstore inspect chunk -lines ./chunk.bin`,
 		Flags: func(set *flag.FlagSet) {
 			t.flags(set)
-			set.BoolVar(&lines, "lines", false, "show the lines")
+			set.BoolVar(&lines, "lines", false, "also show the log lines in the chunk")
 		},
 		Run: func(ctx context.Context, o *cli.IO, args []string) error {
 			var views []*chunkView
@@ -75,7 +76,7 @@ KEY is the key of a chunk as queries, errors and check name it, in the bucket of
 					body, err = os.ReadFile(arg)
 				} else {
 					if name, err = schema.ParseChunkKey(arg); err != nil {
-						return cli.Usagef("%q is no file and no key of a chunk: %w", arg, err)
+						return cli.Usagef("%q is neither a file nor a chunk key: %w", arg, err)
 					}
 					if b == nil {
 						if b, err = t.open(o); err != nil {
@@ -178,7 +179,8 @@ func (v *chunkView) write(o *cli.IO) error {
 	err := o.Table(
 		[]string{"key", v.Key}, []string{"tenant", v.Tenant}, []string{"labels", v.text}, []string{"fingerprint", v.Fingerprint},
 		[]string{"from", v.From}, []string{"through", v.Through},
-		[]string{"size", fmt.Sprintf("%d bytes, %d entries in %s", v.Bytes, v.Entries, plural(int64(len(v.Blocks)), "block"))},
+		[]string{"size", fmt.Sprintf("%d bytes, %s in %s",
+			v.Bytes, plural(int64(v.Entries), "entry"), plural(int64(len(v.Blocks)), "block"))},
 		[]string{"format", fmt.Sprintf("version %d, %s", v.Version, v.Encoding)}, []string{"checksum", v.Checksum},
 	)
 	if err == nil && len(v.Blocks) > 0 {

@@ -137,7 +137,7 @@ func (in *indexInspector) local(path string) error {
 	v := in.view(path, isTSDB)
 	temp, err := os.CreateTemp("", "logstore-index-")
 	if err != nil {
-		return fmt.Errorf("cannot make room for an index file: %w", err)
+		return fmt.Errorf("cannot create temporary storage for an index file: %w", err)
 	}
 	defer os.Remove(temp.Name())
 	if err := temp.Close(); err != nil {
@@ -216,7 +216,7 @@ func (in *indexInspector) table(ctx context.Context, b *opened, arg string) erro
 	if err != nil {
 		_, n, ok := b.Periods.FindTable(arg)
 		if !ok {
-			return cli.Usagef("%q is no file, no day and no table of a period", arg)
+			return cli.Usagef("%q is not a file, a day or an index table name", arg)
 		}
 		days = fsck.Days{From: n, Through: n}
 	}

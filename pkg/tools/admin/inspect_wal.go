@@ -17,14 +17,14 @@ func inspectWAL() *cli.Command {
 	return &cli.Command{
 		Name: "wal", Args: "[DIR]", Summary: "show what is in a write-ahead log",
 		Help: `
-DIR is the directory of the log; without it, ingester.wal.dir of the configuration. Nothing is changed, not even a torn tail.
-The counts of a tenant are what was pushed and is still in the log, flushed or not.
+DIR is the WAL directory (default: ingester.wal.dir). The command is read-only, and does not repair incomplete records.
+The counts per tenant cover everything that is still in the WAL, flushed or not.
 
   logstore inspect wal ./data/wal
   logstore inspect wal -config.file=loki.yaml -records`,
 		Flags: func(set *flag.FlagSet) {
 			t.flags(set)
-			set.BoolVar(&records, "records", false, "show each record")
+			set.BoolVar(&records, "records", false, "show each WAL record")
 		},
 		Run: func(ctx context.Context, o *cli.IO, args []string) error {
 			if len(args) == 0 {

@@ -228,7 +228,7 @@ func TestMarkedMeanwhile(t *testing.T) {
 		return nil, nil
 	}
 	_, err = rebuild(t.Context(), &cli.IO{Stdout: &bytes.Buffer{}, Stderr: &bytes.Buffer{}}, o, 1, true, false)
-	require.ErrorContains(t, err, "the store took 1 chunk out of the index meanwhile: nothing is uploaded")
+	require.ErrorContains(t, err, "the store removed 1 chunk from the index during this run, so nothing was uploaded")
 	left, err := filepath.Glob(filepath.Join(b.c.Bucket, "index/*/*"))
 	require.NoError(t, err)
 	require.Empty(t, left)

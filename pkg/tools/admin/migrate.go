@@ -10,27 +10,27 @@ import (
 )
 
 const migrateHelp = `
-Reads the chunks that the index of -config.file names and indexes them under -to.config.file: in another bucket, under
+Reads the chunks indexed under -config.file, and indexes them under -to.config.file: in another bucket, under
 another schema, or in tables of the other index store. The objects are copied if the other configuration looks for them
 elsewhere. Those that are there already are compared, and replaced only if they are damaged, so an interrupted run can
-be repeated. The old bucket is never changed. Rule files stay behind, and so do chunks that the index does not name.
+be repeated. The old bucket is never changed. Rule files and unindexed chunks are not copied.
 
-Delete requests, the retention in force, saved queries, the rule groups of the API and the state of alerts go along. A
-repeated run brings only what has changed in them since the last run, removals included. If both sides have changed an
-item, the new store keeps its version. The state of a restored snapshot goes only into a store that has no delete
-requests, rules or saved queries, and none of the snapshot's chunks. The output names what is left out, and -take-state
-copies it.
+Delete requests, the retention in force, saved queries, the rule groups of the API and the state of alerts are copied
+too. A repeated run copies only what has changed in them since the last run, removals included. If both sides have
+changed an item, the new store keeps its version. The state of a restored snapshot is only copied into a store that has
+no delete requests, rules or saved queries, and none of the snapshot's chunks. The output lists what was skipped, and
+-take-state copies it.
 
 A first run copies all lines, even if a delete request of the new store matches them. If a later run finds lines that
-only the new store has deleted, it stops before it writes: choose -copy-deleted or -skip-deleted. Lines are left out
+only the new store has deleted, it stops before it writes: choose -copy-deleted or -skip-deleted. Lines are skipped
 without a flag only if both stores have the request, or if the source is the store's own snapshot. Later runs also
 remove the lines that an earlier run has copied and that the old store has deleted since, but never lines that only the
-new store had. The output counts all these lines. If the command cannot tell, it stops and names the flags that decide.
-A request that is still pending is carried out by the new store, on all of its matching lines.
+new store had. The output counts all these lines. If the command cannot tell, it stops and says which flags to use.
+A request that is still pending is processed by the new store, on all of its matching lines.
 
 Without -write it is a dry run, which prints the plan for each day. -verify then compares chunks and entries of each day
-and tenant by reading everything back through both indexes; with -verify and without -write it compares what is there.
-A day whose lines are equal passes, even if a compactor has merged its chunks on one side.
+and tenant by reading everything back through both indexes; with -verify and without -write it compares the existing
+data. A day whose lines are equal passes, even if a compactor has merged its chunks on one side.
 
 The exit code is 3 if a chunk cannot be read, or if -verify finds a difference or no chunk in the old store. It is also
 3 if a pending request that only the new store has would delete copied lines, or if a snapshot's lines are copied
@@ -67,16 +67,18 @@ func (c *migrateCommand) register(set *flag.FlagSet) {
 	c.flags(set)
 	c.dayFlags(set)
 	set.StringVar(&c.toFile, "to.config.file", "", "configuration `file` of the destination")
-	set.BoolVar(&c.cfg.Write, "write", false, "copy and upload")
-	set.BoolVar(&c.cfg.Verify, "verify", false, "compare the counts of each day afterwards")
+	set.BoolVar(&c.cfg.Write, "write", false, "copy the chunks and upload the index; without this flag, do a dry run")
+	set.BoolVar(&c.cfg.Verify, "verify", false,
+		"afterwards, compare the chunk and entry counts of each day in both stores")
 	set.BoolVar(&c.cfg.KeepMatching, "keep-matching", false,
-		"go on if lines of unknown origin in the destination match a processed delete request, and keep them")
+		"continue if lines of unknown origin in the destination match a processed delete request, and keep them")
 	set.BoolVar(&c.copyDeleted, "copy-deleted", false,
-		"copy the lines that a processed delete request of the destination matches")
+		"copy lines even if they match a processed delete request in the destination")
 	set.BoolVar(&c.skipDeleted, "skip-deleted", false,
-		"leave out the lines that a processed delete request of the destination matches")
+		"skip lines that match a processed delete request in the destination")
 	set.BoolVar(&c.cfg.TakeState, "take-state", false,
-		"copy the state of a restored snapshot into any store, and replace items that both sides have changed")
+		"copy a restored snapshot's delete requests, rules and saved queries even into a store that is in use, and "+
+			"overwrite items changed on both sides")
 }
 
 func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
@@ -84,7 +86,7 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	case c.toFile == "":
 		return cli.Usagef("-to.config.file is missing")
 	case c.copyDeleted && c.skipDeleted:
-		return cli.Usagef("-copy-deleted and -skip-deleted exclude each other")
+		return cli.Usagef("-copy-deleted and -skip-deleted cannot be used together")
 	case c.copyDeleted:
 		c.cfg.Deleted = migrate.CopyDeleted
 	case c.skipDeleted:
@@ -115,8 +117,9 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 		return advise(err)
 	}
 	if result.PendingRequests > 0 {
-		o.Notef("%s not carried out yet: the new configuration does it. Do not start the store with the old one any "+
-			"more, or migrate again afterwards", plural(int64(result.PendingRequests), "delete request"))
+		o.Notef("%s still pending, to be processed under the new configuration. Do not start the store with the old "+
+			"configuration again; if you do, repeat the migration",
+			plural(int64(result.PendingRequests), "delete request"))
 	}
 	if c.cfg.Write && result.Plan.Matching.Lines > 0 {
 		o.Notef("if the new store has processed a matching request recently, it may hide the copied lines for " +

@@ -74,14 +74,14 @@ func (t *text) plan(p *migrate.Plan, isWritten bool) {
 		default:
 			t.count(int64(len(s.Items)), stateNouns[s.Kind], copied)
 			items(s.Removed, removed+" from the new store, as from the old one")
-			items(s.Conflicts, "left out, of which the new store has another version; -take-state replaces it")
+			items(s.Conflicts, "left out because the new store has another version; -take-state replaces it")
 		}
 	}
 }
 
 // findingsOf returns err, or else the error for copied lines that a pending request threatens or no longer hides.
 func findingsOf(err error, p *migrate.Plan) error {
-	err = cli.Findings(err, p.Endangered.Lines, "the new store hides %s of the old one, and will delete them: to "+
+	err = cli.Findings(err, p.Endangered.Lines, "the new store hides %s from the old store, and will delete them: to "+
 		"keep them, run logstore delete cancel there for %s", plural(int64(p.Endangered.Lines), "line"),
 		strings.Join(p.Endangered.Requests, ", "))
 	return cli.Findings(err, p.Exposed.Lines, "the new store shows %s that a delete request hid in the snapshot: "+

@@ -20,19 +20,19 @@ func Rebuild() *cli.Command {
 	return &cli.Command{
 		Name: "rebuild-index", Summary: "rebuild index tables from the chunks in the bucket",
 		Help: `
-Reads the chunks of the days and uploads tables that name them. The tables that are there stay. Rows that come twice
+Reads the chunks of the selected days and uploads index tables for them. Existing tables are kept. Duplicate rows
 do no harm, and the next compaction merges them. A chunk that reaches into other days is indexed there, too.
 
-Without -write it is a dry run. With -write it also deletes index files that are damaged, or that name
-chunks which are gone. With -replace it deletes all old files when the new ones are uploaded. Stop the store first: files
+Without -write it is a dry run. With -write it also deletes index files that are damaged, or that reference
+missing chunks. With -replace it deletes all old files when the new ones are uploaded. Stop the store first: files
 that it uploads meanwhile are not replaced.
 
 Retention, delete requests and merges take chunks out of the index first, and remove the objects later. Lists in the
-bucket (__logstore__/compactor/marks) say which chunks these are, whichever member took them out. They are left out.
+bucket (__logstore__/compactor/marks) say which chunks these are, whichever member took them out. They are skipped.
 
 Loki keeps such lists on the disk of its compactor, where this command does not see them. So it also reads the delete
-requests that were carried out. If a chunk that no table names is older than such a request, it is written anew without
-the lines that the request had removed. This needs the block compactor of the store's own configuration. In a copy of a
+requests that were processed. If an unindexed chunk is older than such a request, it is rewritten without
+the lines that the request had removed. This needs the compactor block of the store's own configuration. In a copy of a
 bucket all objects may look new: make the delete requests again there.
 
 Lines that had expired may come back until retention is next applied.
@@ -42,8 +42,9 @@ Lines that had expired may come back until retention is next applied.
 		Flags: func(set *flag.FlagSet) {
 			t.flags(set)
 			t.dayFlags(set)
-			set.BoolVar(&write, "write", false, "upload the tables")
-			set.BoolVar(&replace, "replace", false, "delete the files that the tables had before; needs -write")
+			set.BoolVar(&write, "write", false, "upload the index tables; without this flag, do a dry run")
+			set.BoolVar(&replace, "replace", false,
+				"delete the old index files after uploading the new ones; requires -write")
 		},
 		Run: func(ctx context.Context, o *cli.IO, _ []string) error {
 			if replace && !write {
@@ -123,7 +124,8 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 		// A delete request may have been processed since, and the upload would undo it.
 		now, err := b.LiveChunks(ctx, staying.Chunks)
 		if err == nil && now.Marked > 0 {
-			err = fmt.Errorf("the store took %s out of the index meanwhile: nothing is uploaded; stop the store, or try again", plural(int64(now.Marked), "chunk"))
+			err = fmt.Errorf("the store removed %s from the index during this run, so nothing was uploaded; stop the "+
+				"store, or try again", plural(int64(now.Marked), "chunk"))
 		}
 		return err
 	})
@@ -152,7 +154,8 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 // noteDamaged prints a note for each damaged list of deletion marks.
 func noteDamaged(o *cli.IO, keys []string) {
 	for _, key := range keys {
-		o.Notef("the list of chunks to remove %s is damaged: chunks that it named count as not indexed, and rebuild-index names them again, without lines that were deleted by request", key)
+		o.Notef("the list of chunks to remove %s is damaged: its chunks count as not indexed, and rebuild-index will "+
+			"index them again, without lines that were deleted by request", key)
 	}
 }
 
@@ -210,13 +213,15 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 			fsck.Date(d.Day), d.Tenant, d.From.Chunks, d.From.Entries, d.To.Chunks, d.To.Entries)
 	}
 	if len(r.Differences) > 0 {
-		fmt.Fprintln(&out, "If the new store has fewer entries, run the command again with -write. If it has more, these are its own\n"+
-			"lines, or those of a delete request. Wait until the new store has processed that request, or create it there again.")
+		fmt.Fprintln(&out, "If the new store has fewer entries, run the command again with -write. If it has more, "+
+			"they were either\n"+
+			"pushed to it directly or match a delete request.\n"+
+			"Wait until the new store has processed that request, or create it there again.")
 	}
 	for _, key := range r.Replaced {
 		fmt.Fprintf(&out, "deleted %s\n", key)
 	}
-	did := "would be indexed; -write does it"
+	did := "would be indexed (dry run; add -write to apply)"
 	if r.Written {
 		did = "indexed"
 	}

@@ -27,31 +27,31 @@ func Reclaim() *cli.Command {
 	var write, giveUp bool
 	return &cli.Command{
 		Name:    "reclaim",
-		Summary: "bring back the lines that the store has written to another bucket, or give them up",
+		Summary: "recover or discard lines that the store wrote to the wrong bucket",
 		Help: `
-A store that has run with a wrong bucket warns of the lines that went there, and so does logstore check. The warning has
-this command with the name of that bucket. The store may keep running.
+A store that has run with a wrong bucket warns of the lines that went there, and so does logstore check. The warning
+shows this command with the name of that bucket. The store may keep running.
 
-With -write it copies the chunks of these lines, indexes them, and ends the warning. It leaves out the other streams,
+With -write it copies the chunks of these lines, indexes them, and clears the warning. It skips the other streams,
 tenants and hours of that bucket, and the lines that delete requests have removed from this one. It does not copy the
 delete requests, rules or saved queries that were made meanwhile, and never changes the other bucket.
 
-With -give-up it only ends the warning. Without either flag it is a dry run.
+With -give-up it only clears the warning. Without either flag it is a dry run.
 
 The other bucket is opened with the credentials of -config.file. If it needs others, or has another name by now, write
-a configuration that leads to it, and add -from.config.file.
+a configuration that points to it, and add -from.config.file.
 
   logstore reclaim -config.file=loki.yaml -bucket='s3 http://minio:9000/rules' -write`,
 		Flags: func(set *flag.FlagSet) {
 			t.flags(set)
 			set.StringVar(&name, "bucket", "", "`name` of the other bucket, as in the warning")
-			set.StringVar(&fromFile, "from.config.file", "", "configuration `file` that leads to the other bucket")
-			set.BoolVar(&write, "write", false, "copy and upload")
-			set.BoolVar(&giveUp, "give-up", false, "end the warning without the lines")
+			set.StringVar(&fromFile, "from.config.file", "", "configuration `file` that points to the other bucket")
+			set.BoolVar(&write, "write", false, "copy the chunks and upload the index; without this flag, do a dry run")
+			set.BoolVar(&giveUp, "give-up", false, "clear the warning without recovering the lines")
 		},
 		Run: func(ctx context.Context, o *cli.IO, _ []string) error {
 			if write && giveUp {
-				return cli.Usagef("-write and -give-up exclude each other")
+				return cli.Usagef("-write and -give-up cannot be used together")
 			}
 			b, err := t.open(o)
 			if err != nil {
@@ -111,7 +111,7 @@ func (b *opened) settle(ctx context.Context, strays []*deliveries.Stray, outcome
 		}
 	}
 	if err := shipper.Mark(ctx, stores); err != nil {
-		return fmt.Errorf("cannot end the warning about an empty bucket: %w", err)
+		return fmt.Errorf("cannot clear the warning about an empty bucket: %w", err)
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ type reclaiming struct {
 
 func (r *reclaiming) run(ctx context.Context, o *cli.IO) (*rebuilt, error) {
 	if err := r.openSource(ctx); err != nil {
-		return nil, fmt.Errorf("%w; -from.config.file names a configuration that leads to the bucket", err)
+		return nil, fmt.Errorf("%w; use -from.config.file with a configuration that points to the bucket", err)
 	}
 	// Without the delete requests, the copy could bring deleted lines back.
 	requests, err := r.processedDeletes(ctx)
@@ -167,7 +167,7 @@ func (r *reclaiming) run(ctx context.Context, o *cli.IO) (*rebuilt, error) {
 
 		now, err := r.processedDeletes(ctx)
 		if err == nil && now != requests {
-			return errors.New("a delete request was processed meanwhile: nothing is indexed; try again")
+			return errors.New("a delete request was processed during this run, so nothing was indexed; try again")
 		}
 		return err
 	}
@@ -178,7 +178,7 @@ func (r *reclaiming) run(ctx context.Context, o *cli.IO) (*rebuilt, error) {
 	case err != nil:
 		return out, err
 	case len(out.Skipped) > 0:
-		o.Notef("the warning stays, because not all chunks could be read: try again, or end it with -give-up")
+		o.Notef("the warning stays, because not all chunks could be read: try again, or clear it with -give-up")
 		return out, nil
 	}
 	return out, r.to.settle(ctx, r.strays, deliveries.Reclaimed)
@@ -216,7 +216,7 @@ func (r *reclaiming) openSource(ctx context.Context) error {
 			return err
 		}
 		if !has && s.Number > 0 {
-			return fmt.Errorf("the lines that member %s has written to %s are not there", s.Member, name)
+			return fmt.Errorf("the lines that member %s wrote to %s are not there", s.Member, name)
 		}
 	}
 	return nil

@@ -49,7 +49,7 @@ func RestoreWith(opener bucketset.Opener) *cli.Command {
 	return &cli.Command{
 		Name:    "restore",
 		Args:    "[DIRECTORY]",
-		Summary: "write a snapshot of logstore backup into empty storage",
+		Summary: "restore a backup snapshot into empty storage",
 		Help:    restoreHelp,
 		Flags: func(set *flag.FlagSet) {
 			c.flags(set)
@@ -92,7 +92,7 @@ func (c *restoreCommand) run(ctx context.Context, o *cli.IO, args []string) erro
 	c.selection.From, c.selection.To = c.from, c.to
 	scratch, err := os.MkdirTemp("", "logstore-tool-")
 	if err != nil {
-		return fmt.Errorf("cannot make a temporary directory: %w", err)
+		return fmt.Errorf("cannot create a temporary directory: %w", err)
 	}
 	defer os.RemoveAll(scratch)
 	deps := backup.RestoreDeps{Reporter: reporter{o}}

@@ -99,7 +99,7 @@ func TestRestoreSomeDays(t *testing.T) {
 	dir, spare := r.fixture(), r.config("spare")
 	refusal := r.run(cli.ExitUsage, "restore", "-config.file="+spare, dir, "-tenant=fake", "-tenant=typo")
 	require.Contains(t, refusal, "has no lines of tenant typo")
-	require.Contains(t, r.run(cli.ExitUsage, "restore", "-config.file="+spare, dir, "-to=2020-01-01"), "it has days")
+	require.Contains(t, r.run(cli.ExitUsage, "restore", "-config.file="+spare, dir, "-to=2020-01-01"), "it covers")
 	require.Empty(t, r.keys("spare", ""))
 
 	day := []string{"-from=2026-12-31", "-to=2026-12-31", "-tenant=fake"}

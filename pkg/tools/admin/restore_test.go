@@ -117,7 +117,7 @@ func TestRestoreRefuses(t *testing.T) {
 		require.Equal(t, before, r.keys(name, ""))
 	}
 	refuses("has no complete snapshot", "empty", t.TempDir())
-	refuses("only "+firstSnapshot, "empty", dir, "-snapshot=yesterday")
+	refuses("available snapshots: "+firstSnapshot, "empty", dir, "-snapshot=yesterday")
 
 	r.small("used")
 	refuses("logstore migrate", "used", dir, "-snapshot="+firstSnapshot)

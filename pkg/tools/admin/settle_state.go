@@ -20,10 +20,10 @@ func SettleState() *cli.Command {
 	var write bool
 	return &cli.Command{
 		Name:    "settle-state",
-		Summary: "say which delete requests, rules and saved queries count, when the store cannot tell",
+		Summary: "resolve conflicts over which store holds the delete requests, rules and saved queries",
 		Help: `
 Run this command when the members cannot tell which store holds their state. That happens after a change of stores, if
-one of them cannot be read or their records disagree. The members then copy nothing, carry out no delete request, and
+one of them cannot be read or their records disagree. The members then copy nothing, process no delete requests, and
 warn. They may keep running while you settle the state.
 
 Without -write the command shows the reason, which stores have state, and what it would do. With -write the configured
@@ -50,9 +50,9 @@ again, or run logstore migrate with both configurations.
 					return nil
 				})
 			}
-			stores("from", "`name` of a store whose state is carried over, as the dry run shows it", &choice.From)
+			stores("from", "`name` of a store whose state is kept, as shown by the dry run", &choice.From)
 			stores("discard", "`name` of a store whose state is discarded", &choice.Discard)
-			set.BoolVar(&write, "write", false, "settle the state")
+			set.BoolVar(&write, "write", false, "apply the changes; without this flag, do a dry run")
 		},
 		Run: func(ctx context.Context, o *cli.IO, _ []string) error {
 			b, err := t.open(o)
@@ -104,7 +104,8 @@ func checkChoice(choice home.Choice, settled []*home.Settlement, write bool) err
 	}
 	for _, name := range choice.Discard {
 		if !others[name] || slices.Contains(choice.From, name) {
-			return cli.Usagef("-discard must name a store that the dry run shows, but not the home or one of -from")
+			return cli.Usagef("-discard must name a store that the dry run shows, other than the configured store " +
+				`("home") and those in -from`)
 		}
 	}
 	return errors.Join(refusals...)
@@ -131,8 +132,8 @@ func notePendingRequests(o *cli.IO, settled []*home.Settlement, kind string) {
 			continue
 		}
 		if pending := deletes.OnlyRequests(s.Items); pending > 0 {
-			o.Notef("the settled state has %s to carry out, even if cancelled in a store that does not count. To "+
-				"look first, set deletion_mode to filter-only, and run logstore delete list",
+			o.Notef("the settled state has %s to process, even if cancelled in a discarded store. To review the "+
+				"requests first, set deletion_mode to filter-only, and run logstore delete list",
 				plural(int64(pending), "delete request"))
 		}
 	}

@@ -54,7 +54,7 @@ func (b *opened) store() (*fsck.Store, error) {
 func (b *opened) knowDeletes(ctx context.Context, o *cli.IO) {
 	r, err := deletesOf(ctx, b)
 	if err != nil {
-		o.Notef("%v: chunks that no table names may have deleted lines, and rebuild-index brings them back", err)
+		o.Notef("%v: unindexed chunks may contain deleted lines, and rebuild-index would bring them back", err)
 		return
 	}
 	b.Deleted = r.Applied

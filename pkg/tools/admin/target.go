@@ -35,8 +35,10 @@ type target struct {
 }
 
 func (t *target) flags(set *flag.FlagSet) {
-	set.StringVar(&t.file, "config.file", "", "configuration `file` of the store, which names the bucket; without it the store's defaults hold (./data)")
-	set.BoolVar(&t.expandEnv, "config.expand-env", false, "replace ${VAR} and ${VAR:default} in the file by environment variables")
+	set.StringVar(&t.file, "config.file", "",
+		"the store's configuration `file`, which specifies the bucket; if omitted, the defaults are used (./data)")
+	set.BoolVar(&t.expandEnv, "config.expand-env", false,
+		"replace ${VAR} and ${VAR:default} in the file with environment variables")
 	set.BoolVar(&t.json, "json", false, "write one JSON document instead of text")
 }
 
@@ -104,13 +106,14 @@ func (t *target) open(o *cli.IO) (*opened, error) {
 	}
 	dir, err := os.MkdirTemp("", "logstore-tool-")
 	if err != nil {
-		return nil, fmt.Errorf("cannot make a directory for index files: %w", err)
+		return nil, fmt.Errorf("cannot create a directory for index files: %w", err)
 	}
 	bs.Scratch = dir
 	b := &fsck.Bucket{Periods: bs.Periods, Index: index, Chunks: chunks, Superseded: compactor.Superseded, Marked: compactor.Marked, Dir: dir}
 	b.PerTenantIndex = cfg.Storage.BoltDBShipper.BuildPerTenantIndex
 	b = b.ListingByTenant(func(bucket string) {
-		o.Notef("%s may not be listed whole: only the tenants that the index or a skip index names are included", bucket)
+		o.Notef("no permission to list all of %s: only the tenants found in the index or a skip index are included",
+			bucket)
 	}, t.tenants...)
 	return &opened{Bucket: b, days: days, cfg: cfg, buckets: bs}, nil
 }
@@ -148,7 +151,7 @@ func (t *target) days() (fsck.Days, error) {
 		}
 		at, err := time.Parse(time.DateOnly, d.text)
 		if err != nil {
-			return days, cli.Usagef("%q is no day such as 2026-01-10", d.text)
+			return days, cli.Usagef("invalid day %q: use a date such as 2026-01-10", d.text)
 		}
 		*d.day = schema.Day(at.UnixMilli())
 	}

@@ -143,7 +143,7 @@ func TestRebuild(t *testing.T) {
 			b := newBench(t, name)
 			before := b.check(cli.ExitOK)
 			require.NoError(t, os.RemoveAll(filepath.Join(b.c.Bucket, "index")))
-			require.Contains(t, b.on(cli.ExitOK, "rebuild-index"), "would be indexed; -write does it")
+			require.Contains(t, b.on(cli.ExitOK, "rebuild-index"), "would be indexed (dry run; add -write to apply)")
 			_, err := os.Stat(filepath.Join(b.c.Bucket, "index"))
 			require.ErrorIs(t, err, os.ErrNotExist, "nothing is written without -write")
 			bare := b.check(cli.ExitFindings)
@@ -179,7 +179,7 @@ func TestRebuildRepairs(t *testing.T) {
 			require.NoError(t, os.Truncate(files[0], 500))
 			require.NoError(t, os.WriteFile(files[1], nil, 0o600))
 
-			require.Contains(t, b.on(cli.ExitFindings, "rebuild-index"), "would be indexed; -write does it")
+			require.Contains(t, b.on(cli.ExitFindings, "rebuild-index"), "would be indexed (dry run; add -write to apply)")
 			require.Len(t, b.objects("index/*/*"), len(files), "nothing is changed without -write")
 			text := b.on(cli.ExitFindings, "rebuild-index", "-write")
 			require.Contains(t, text, "the parts that can be read are indexed")
@@ -188,7 +188,7 @@ func TestRebuildRepairs(t *testing.T) {
 			}
 			after := b.check(cli.ExitFindings)
 			require.Equal(t, map[fsck.Kind]int{fsck.DamagedChunk: 1}, after.ByKind)
-			require.Regexp(t, `; [1-9]\d* lines of it can be read`, after.Problems[0].Detail)
+			require.Regexp(t, `; readable lines: [1-9]\d*`, after.Problems[0].Detail)
 			require.Equal(t, before.Chunks-1, after.Chunks)
 			require.Contains(t, b.on(cli.ExitFindings, "rebuild-index", "-write"), "1 skipped")
 			require.Equal(t, after.ByKind, b.check(cli.ExitFindings).ByKind, "doing it again does no harm")
@@ -328,13 +328,13 @@ func TestInspect(t *testing.T) {
 func TestBadCommandLines(t *testing.T) {
 	b := newBench(t, "l29-v9-raw")
 	for args, want := range map[string]string{
-		"check -from 2026-13-01":                 "is no day",
+		"check -from 2026-13-01":                 "invalid day",
 		"check -from 2026-01-02 -to 2026-01-01":  "-from is after -to",
 		"check -config.file=nowhere.yaml":        "there is no file nowhere.yaml",
 		"rebuild-index -replace":                 "-replace needs -write",
 		"migrate":                                "-to.config.file is missing",
 		"inspect chunk":                          "an argument is missing: KEY|FILE...",
-		"inspect chunk no/such/key":              "no file and no key",
+		"inspect chunk no/such/key":              "neither a file nor a chunk key",
 		"inspect index":                          "an argument is missing: TABLE|FILE...",
 		"inspect index -config.file=x.yaml what": "there is no file x.yaml",
 		"inspect wal a b":                        `unexpected argument "b"`,
@@ -346,7 +346,7 @@ func TestBadCommandLines(t *testing.T) {
 	}
 	code, _, stderr := b.run("inspect", "wal", t.TempDir())
 	require.Equal(t, cli.ExitFailure, code)
-	require.Contains(t, stderr, "there is none of data, parts, marks")
+	require.Contains(t, stderr, "it has no data, parts or marks subdirectory")
 	require.NoError(t, os.RemoveAll(b.c.Bucket))
 	code, _, stderr = b.run("check", "-config.file="+b.config, "-config.expand-env")
 	require.Equal(t, cli.ExitUsage, code)

@@ -50,7 +50,7 @@ func (s *Set) readDamageNotes(ctx context.Context, chunks *inventory) (keys []st
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot list the notes of damaged chunks in %s: %w", s.Name(), err)
+		return nil, fmt.Errorf("cannot list the records of damaged chunks in %s: %w", s.Name(), err)
 	}
 	return keys, nil
 }

@@ -158,7 +158,7 @@ func (l *lease) rivals(ctx context.Context, suffix string) (rivals []rival, err 
 			return nil
 		})
 		if err == nil && own.Key == "" {
-			err = errors.New("the listing lacks the lease of this run")
+			err = errors.New("the lease of this backup run is missing from the listing")
 			if time.Since(began) < leaseTTL/2 {
 				err = backoff.Sleep(ctx, leasePoll)
 			}

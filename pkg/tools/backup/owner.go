@@ -68,8 +68,8 @@ func (r *run) checkOwner(ctx context.Context, me *owner) (*owner, error) {
 		isSameStore = me.Store == there.Store
 	}
 	if !isSameStore && !isRestoredFromIt {
-		return nil, refusef("%s holds the backup of another store, which is or once was in %s: name an empty "+
-			"directory or bucket, or restore that backup first", r.To.Name(), strings.Join(there.Buckets, " and "))
+		return nil, refusef("%s holds the backup of another store, last seen in %s: use an empty directory or "+
+			"bucket, or restore that backup first", r.To.Name(), strings.Join(there.Buckets, " and "))
 	}
 	return there, nil
 }
@@ -102,7 +102,7 @@ var isOfSystem = regexp.MustCompile(`(?i)^(a?quota\.(user|group)$|([.@#$~][^/]*|
 // requireEmpty returns an error if a destination without an owner holds data. The first runs may have left leases.
 func (s *Set) requireEmpty(ctx context.Context) error {
 	refuse := func(key string) error {
-		return refusef("%s is no backup and holds other data, such as %s: name an empty directory or bucket",
+		return refusef("%s is not a backup and holds other data, such as %s: use an empty directory or bucket",
 			s.Name(), key)
 	}
 	skipUnreadable, skipped := objstore.SkipUnreadable()

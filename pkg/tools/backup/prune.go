@@ -83,7 +83,7 @@ func (r *run) prune(ctx context.Context, newest int, lost []snapshot.LostDay) er
 		}
 		_, err := r.To.read(ctx, name, r.chunks.marker(needed))
 		if errors.Is(err, snapshot.ErrDamaged) {
-			return fmt.Errorf("%w; remove the file %s to give that snapshot up", err, snapshotKey(name))
+			return fmt.Errorf("%w; remove the file %s to discard that snapshot", err, snapshotKey(name))
 		}
 		if err != nil {
 			return err

@@ -143,10 +143,11 @@ func (r *restoreRun) checkSelection(days fsck.Days, tenants map[string]bool) err
 	}
 	instead := "it is empty"
 	if lost := r.result.Lost; len(lost) > 0 {
-		instead = fmt.Sprintf("the store had lost %s of tenant %s, which snapshot %s has",
+		instead = fmt.Sprintf("the store had lost %s of tenant %s, which snapshot %s still has",
 			lost[0].Day, lost[0].Tenant, lost[0].Snapshot)
 	} else if len(tenants) > 0 {
-		instead = fmt.Sprintf("it has days from %s to %s of %.200s", fsck.Date(days.From), fsck.Date(days.Through),
+		instead = fmt.Sprintf("it covers %s to %s for these tenants: %.200s",
+			fsck.Date(days.From), fsck.Date(days.Through),
 			strings.Join(slices.Sorted(maps.Keys(tenants)), ", "))
 	}
 	wanted := r.Selection
@@ -167,14 +168,14 @@ func (r *restoreRun) checkStorage(ctx context.Context, want snapshot.Restore) er
 	if err != nil || (len(tables) == 0 && len(r.present.days) == 0) {
 		return err
 	}
-	refusal := refusef("the storage of the configuration (%s) is not empty: it has other lines. Restore into empty "+
-		"storage; logstore migrate can then copy days from there into this store", index.Name())
+	refusal := refusef("the configured storage (%s) is not empty: it has other lines. Restore into empty storage; "+
+		"logstore migrate can then copy days from there into this store", index.Name())
 	switch {
 	case last == nil || last.Backup != want.Backup:
 		return refusal
 	case last.Snapshot != want.Snapshot && !last.HasEnded():
-		return classified{refusef("the storage of the configuration (%s) has a part of snapshot %s: finish that "+
-			"restore, or empty the storage", index.Name(), last.Snapshot), ErrBadSnapshot}
+		return classified{refusef("the configured storage (%s) contains a partial restore of snapshot %s: finish "+
+			"that restore, or empty the storage", index.Name(), last.Snapshot), ErrBadSnapshot}
 	case last.Snapshot != want.Snapshot:
 		return refusal
 	}
@@ -259,7 +260,7 @@ func (r *restoreRun) writeState(ctx context.Context) error {
 			Stores: []home.Store{{Bucket: place}},
 		}, slog.New(slog.DiscardHandler))
 		if _, err := source.Migrate(ctx, items, h, home.MigrateOptions{Write: true}); err != nil {
-			return fmt.Errorf("cannot write the state of the store: %w", err)
+			return fmt.Errorf("cannot write the state of the store (delete requests, rules, saved queries): %w", err)
 		}
 	}
 	if len(r.snap.State[fsck.RulesKind]) > 0 && r.To.Home(fsck.RulesKind) == nil {
@@ -274,7 +275,7 @@ func (r *restoreRun) writeReceipts(ctx context.Context) error {
 	// The receipts get other names of buckets, because CopyTo skips a destination with the name of the source.
 	var byBucket map[string][]deliveries.Receipt
 	if err := json.Unmarshal(r.snap.Receipts, &byBucket); err != nil && r.snap.Receipts != nil {
-		return fmt.Errorf("cannot read the receipts of the snapshot: %w", err)
+		return fmt.Errorf("cannot read the upload receipts of the snapshot: %w", err)
 	}
 	all := fsck.Receipts{ByDay: map[int64]string{}, ByBucket: map[string][]deliveries.Receipt{}}
 	for day, name := range r.snap.Days {

@@ -89,8 +89,8 @@ func (r *ReviewedRequest) key() string { return r.Tenant + ":" + r.ID }
 // checkRequests returns an error if the restored lines could contradict the delete requests of the storage.
 func (r *restoreRun) checkRequests(ctx context.Context) error {
 	if r.result.DeleteRequests > 0 && r.snap.DeletesEnabled && !r.To.DeletesEnabled {
-		return refusef("the snapshot has delete requests, which this configuration would not carry out: set " +
-			"compactor.retention_enabled")
+		return refusef("the snapshot has delete requests, which this configuration would not " +
+			"process: set compactor.retention_enabled")
 	}
 	requests := r.To.Home(fsck.DeletesKind)
 	there, err := requests.Items(ctx)

@@ -49,7 +49,7 @@ func (r *run) checkRoom(ctx context.Context) error {
 		return err
 	}
 	return classified{fmt.Errorf("%s is on the store's own disk, which has room for %s below "+
-		"logstore.max_disk_percent. The backup needs %s, so the store would let its oldest days expire: back up to "+
+		"logstore.max_disk_percent. The backup needs %s, so the store would expire its oldest days: back up to "+
 		"another disk, keep fewer snapshots, or raise the limit",
 		r.To.Name(), bytesize.FormatIEC(max(room, 0)), bytesize.FormatIEC(wanted)), errNotWritten}
 }

@@ -117,7 +117,7 @@ func (r *run) withLease(ctx context.Context, fn func(context.Context) error) err
 	}
 	defer func() {
 		if err := r.lease.release(); err != nil {
-			r.Notef("%v; unless the backup may delete in %s, it cannot remove old snapshots or deleted lines",
+			r.Notef("%v; without permission to delete in %s, the backup cannot remove old snapshots or deleted lines",
 				err, r.To.Name())
 		}
 	}()
@@ -215,7 +215,7 @@ func (r *run) writeSnapshot(ctx context.Context) error {
 func (r *run) checkEmptied(ctx context.Context) error {
 	index := r.From.NewestIndex().Name()
 	if lost := r.snap.Problems; len(lost) > 0 {
-		return fmt.Errorf("no chunk that the index in %s names can be read, so no snapshot is written: run logstore "+
+		return fmt.Errorf("none of the chunks indexed in %s can be read, so no snapshot is written: run logstore "+
 			"check. The first one is %s: %s", index, lost[0].Key, lost[0].Error)
 	}
 	if len(r.snapshots) == 0 || len(r.result.Lost) > 0 {
@@ -229,7 +229,7 @@ func EmptySource(ctx context.Context, b *fsck.Bucket) error {
 	if _, err := b.FinishedRestore(ctx); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: the index in %s names no chunk", ErrEmptySource, b.NewestIndex().Name())
+	return fmt.Errorf("%w: the index in %s references no chunks", ErrEmptySource, b.NewestIndex().Name())
 }
 
 // readState adds all state and the receipts to the snapshot.
@@ -239,7 +239,7 @@ func (r *run) readState(ctx context.Context) error {
 	for _, h := range r.From.Homes {
 		items, err := h.Items(ctx)
 		if err != nil {
-			return fmt.Errorf("cannot read the state of the store: %w", err)
+			return fmt.Errorf("cannot read the state of the store (delete requests, rules, saved queries): %w", err)
 		}
 		r.snap.State[h.Kind()] = map[string]snapshot.Item{}
 		for key, item := range items {

@@ -80,7 +80,8 @@ func (s *Set) Choose(ctx context.Context, name string) (chosen string, later []s
 	at := len(names) - 1
 	if name != "" {
 		if at = slices.Index(names, name); at < 0 {
-			return "", nil, refusef("%s has no snapshot %s, only %s", s.Name(), name, strings.Join(names, ", "))
+			return "", nil, refusef("%s has no snapshot %s; available snapshots: %s",
+				s.Name(), name, strings.Join(names, ", "))
 		}
 	}
 	return names[at], names[at+1:], nil
@@ -90,7 +91,7 @@ func (s *Set) Choose(ctx context.Context, name string) (chosen string, later []s
 func (s *Set) requireSnapshots(ctx context.Context) ([]string, error) {
 	names, err := s.names(ctx)
 	if err == nil && len(names) == 0 {
-		err = refusef("%s has no complete snapshot: name a destination to which logstore backup has written", s.Name())
+		err = refusef("%s has no complete snapshot: specify a destination written by logstore backup", s.Name())
 	}
 	return names, err
 }

@@ -142,7 +142,7 @@ func (c *Command) count(args []string) error {
 	case len(args) <= most || strings.Contains(c.Args, "..."):
 		return nil
 	case most > 0:
-		return Usagef("unexpected argument %q: one with spaces stands in quotation marks", args[most])
+		return Usagef("unexpected argument %q: put quotation marks around an argument that contains spaces", args[most])
 	}
 	return Usagef("unexpected argument %q", args[0])
 }
@@ -174,16 +174,16 @@ func (c *Command) sub(name string) *Command {
 
 func (c *Command) unknown(name string) error {
 	if strings.HasPrefix(name, "-") {
-		return Usagef("unknown flag %s: a command comes first", name)
+		return Usagef("unknown flag %s: flags must come after the command", name)
 	}
 	var names []string
 	for _, s := range c.Sub {
 		names = append(names, s.Name)
 	}
 	if near := didyoumean.Nearest(name, names...); near != "" {
-		return Usagef("there is no command %q, did you mean %s?", name, near)
+		return Usagef("unknown command %q, did you mean %s?", name, near)
 	}
-	return Usagef("there is no command %q, only %s", name, strings.Join(names, ", "))
+	return Usagef("unknown command %q; available commands: %s", name, strings.Join(names, ", "))
 }
 
 // flagSet returns the flags of a command, which write no errors on their own.

@@ -69,12 +69,12 @@ func TestExitCodes(t *testing.T) {
 		{"fail", ExitFailure, "store fail: no\n"},
 		{"look away", ExitFindings, "store look away: two things: something is wrong\n"},
 		{"look", ExitOK, ""},
-		{"look up", ExitUsage, "store look: there is no command \"up\", only at, away\nSee store look -help.\n"},
-		{"loko", ExitUsage, "store: there is no command \"loko\", did you mean look?\nSee store -help.\n"},
+		{"look up", ExitUsage, "store look: unknown command \"up\"; available commands: at, away\nSee store look -help.\n"},
+		{"loko", ExitUsage, "store: unknown command \"loko\", did you mean look?\nSee store -help.\n"},
 		{"look at -nothing", ExitUsage, "store look at: flag provided but not defined: -nothing\nSee store look at -help.\n"},
 		{"look at -lou", ExitUsage, "store look at: flag provided but not defined: -lou, did you mean -loud?\nSee store look at -help.\n"},
 		{"fail more", ExitUsage, "store fail: unexpected argument \"more\"\nSee store fail -help.\n"},
-		{"-x", ExitUsage, "store: unknown flag -x: a command comes first\nSee store -help.\n"},
+		{"-x", ExitUsage, "store: unknown flag -x: flags must come after the command\nSee store -help.\n"},
 	} {
 		code, _, _, stderr := runTree(t, strings.Fields(c.args)...)
 		require.Equal(t, c.code, code, c.args)

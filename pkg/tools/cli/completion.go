@@ -16,7 +16,7 @@ func Completion(root *Command, flags ...string) *Command {
 		Name: "completion", Args: "bash|zsh|fish",
 		Summary: "print a script that completes commands and flags in a shell",
 		Help: `
-Try it in the shell that is running:
+Try it in the current shell:
 
   source <(logstore completion bash)
 
@@ -24,7 +24,7 @@ To keep it, write it to where the shell looks for completions, such as
 /etc/bash_completion.d/logstore or ~/.config/fish/completions/logstore.fish.`,
 		Run: func(_ context.Context, o *IO, args []string) error {
 			if scripts[args[0]] == nil {
-				return Usagef("one shell is needed: bash, zsh or fish")
+				return Usagef("specify one shell: bash, zsh or fish")
 			}
 			return scripts[args[0]](o.Stdout, root, flags)
 		},

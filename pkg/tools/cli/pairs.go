@@ -11,7 +11,7 @@ func Pairs(into map[string]string) func(string) error {
 	return func(text string) error {
 		name, value, ok := strings.Cut(text, "=")
 		if name = strings.TrimSpace(name); !ok || name == "" {
-			return errors.New("want name=value")
+			return errors.New("expected name=value")
 		}
 		if s, err := strconv.Unquote(value); err == nil {
 			value = s

@@ -88,13 +88,14 @@ func New(cfg Config) (*Client, error) {
 	base, err := url.Parse(WithScheme(cfg.Address))
 	switch {
 	case err != nil:
-		return nil, errors.New("the address is no URL such as http://localhost:3100") // the text may hold a password
+		return nil, errors.New("the address is not a URL such as http://localhost:3100") // the text may hold a password
 	case base.Scheme != "http" && base.Scheme != "https", base.Host == "":
-		return nil, fmt.Errorf("the address %s is no URL such as http://localhost:3100", redact.URL(WithScheme(cfg.Address)))
+		return nil, fmt.Errorf("the address %s is not a URL such as http://localhost:3100",
+			redact.URL(WithScheme(cfg.Address)))
 	}
 	if base.User != nil {
 		if cfg.Username != "" || cfg.BearerToken != "" || cfg.BearerTokenFile != "" {
-			return nil, errors.New("the address names a user, and another one is given")
+			return nil, errors.New("a user is given both in the address and separately; use only one")
 		}
 		c.cfg.Username = base.User.Username()
 		c.cfg.Password, _ = base.User.Password()
@@ -121,7 +122,7 @@ func (c *Client) transports() error {
 	if c.cfg.ProxyURL != "" {
 		proxy, err := url.Parse(c.cfg.ProxyURL)
 		if err != nil {
-			return errors.New("the proxy is no URL")
+			return errors.New("the proxy is not a URL")
 		}
 		t.Proxy = http.ProxyURL(proxy)
 	}
@@ -298,7 +299,7 @@ func (c *Client) fetch(ctx context.Context, r Request, into any) error {
 		return err
 	}
 	if err := json.Unmarshal(body, into); err != nil {
-		return fmt.Errorf("cannot read the answer of %s%s, is it a log store? %w", c.Address(), r.Path, err)
+		return fmt.Errorf("cannot read the response from %s%s (is it a log store?): %w", c.Address(), r.Path, err)
 	}
 	return nil
 }

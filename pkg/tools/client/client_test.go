@@ -71,7 +71,7 @@ func TestFlagsBeatTheEnvironment(t *testing.T) {
 	_, err = cl.Labels(t.Context(), "", TimeRange{})
 	require.ErrorContains(t, err, "cannot reach http://127.0.0.1:1:")
 	require.NotContains(t, err.Error(), "hunter2")
-	require.ErrorContains(t, Advise(err), "\n  nothing listens there")
+	require.ErrorContains(t, Advise(err), "\n  nothing is listening at this address")
 }
 
 func TestRetries(t *testing.T) {

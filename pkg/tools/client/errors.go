@@ -127,23 +127,23 @@ func advice(err error) string {
 	}
 	switch {
 	case errors.As(err, &authority):
-		return "name the authority that signed the store's certificate with -ca-cert (LOKI_CA_CERT_PATH)"
+		return "specify the CA that signed the store's certificate with -ca-cert (LOKI_CA_CERT_PATH)"
 	case errors.As(err, &host):
-		return "the certificate is for another name: use that in -addr, or give it with -tls-server-name"
+		return "the certificate is for a different host name: use that name in -addr, or set -tls-server-name"
 	case strings.Contains(text, "HTTP response to HTTPS client"):
-		return "the store does not speak TLS there: write http:// in -addr"
+		return "the store does not use TLS at this address: use http:// in -addr"
 	case strings.Contains(text, "certificate required"):
-		return "the store wants a client certificate: give it with -cert and -key"
+		return "the store requires a client certificate: set -cert and -key"
 	case ended(err, text):
-		return "the store ended the connection; if it wants a client certificate, give it with -cert and -key"
+		return "the store closed the connection; if it requires a client certificate, set -cert and -key"
 	case strings.Contains(text, "remote error: tls:") && strings.Contains(text, "certificate"):
-		return "the store refuses the client certificate: check -cert, and which authorities the store trusts"
+		return "the store rejected the client certificate: check -cert, and which CAs the store trusts"
 	case errors.As(err, &dns):
 		return "check the host in -addr (LOKI_ADDR)"
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "nothing listens there: start the store, or name its address with -addr (LOKI_ADDR)"
+		return "nothing is listening at this address: start the store, or set its address with -addr (LOKI_ADDR)"
 	case errors.Is(err, context.DeadlineExceeded):
-		return "the store took too long: ask for a shorter time range, or give -timeout"
+		return "the store took too long: use a shorter time range, or raise -timeout"
 	}
 	return ""
 }
@@ -168,22 +168,24 @@ func (e *StatusError) RejectsLines() bool { return e.Status == http.StatusBadReq
 func (e *StatusError) advice() string {
 	switch {
 	case e.Status == http.StatusUnauthorized && strings.Contains(e.Message, "no org id"):
-		return "the store wants a tenant: name one with -org-id (LOKI_ORG_ID), or set auth_enabled: false in its configuration file,\n" +
-			"  where the default is true; lines that were stored without a tenant belong to -org-id=fake"
+		return "the store requires a tenant: set one with -org-id (LOKI_ORG_ID), or set auth_enabled: false in its " +
+			"configuration file,\n  where the default is true; lines that were stored without a tenant " +
+			"belong to -org-id=fake"
 	case e.Status == http.StatusUnauthorized:
-		return "give a user with -username and -password, or a token with -bearer-token-file (LOKI_USERNAME, LOKI_PASSWORD, LOKI_BEARER_TOKEN_FILE)"
+		return "authenticate with -username and -password, or with -bearer-token-file " +
+			"(LOKI_USERNAME, LOKI_PASSWORD, LOKI_BEARER_TOKEN_FILE)"
 	case e.Status == http.StatusForbidden:
-		return "the user may not do this, or not for this tenant: check -username, the token and -org-id"
+		return "the user lacks permission for this operation or tenant: check -username, the token and -org-id"
 	case e.Status == http.StatusNotFound && strings.Contains(e.Message, "page not found"):
-		return "check -addr: it holds the store's http_path_prefix, if it has one, and nothing behind that"
+		return "check -addr: its path must be empty, or exactly the store's http_path_prefix"
 	case e.wantsTLS():
-		return "the store speaks TLS: write https:// in -addr"
+		return "the store uses TLS: use https:// in -addr"
 	case e.Status == http.StatusBadRequest && strings.Contains(e.Message, tooLong):
 		return "ask for a shorter time range (-since, -from, -to), or raise the tenant's max_query_length"
 	case e.Status == http.StatusTooManyRequests:
-		return "the store limits how much it takes at a time: try again later, or raise the limit that it names"
+		return "a rate or concurrency limit was reached: try again later, or raise the limit named in the error"
 	case e.Status == http.StatusRequestEntityTooLarge:
-		return "send less at a time"
+		return "send smaller batches"
 	}
 	return ""
 }

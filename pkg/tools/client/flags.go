@@ -25,27 +25,34 @@ func (f *Flags) Register(set *flag.FlagSet) {
 	def := DefaultConfig()
 	*f = Flags{cfg: def}
 	c := &f.cfg
-	set.StringVar(&c.Address, "addr", "", "`URL` of the store, http://localhost:3100 if not given; $LOKI_ADDR")
-	set.StringVar(&c.Tenant, "org-id", "", "`TENANT` of the requests, if the store has several; $LOKI_ORG_ID")
-	set.StringVar(&c.Username, "username", "", "`USER` of basic authentication; $LOKI_USERNAME")
-	set.StringVar(&c.Password, "password", "", "`PASSWORD` of the user; other users of this machine can see a flag: rather $LOKI_PASSWORD")
-	set.StringVar(&c.BearerToken, "bearer-token", "", "`TOKEN` to send; rather $LOKI_BEARER_TOKEN")
-	set.StringVar(&c.BearerTokenFile, "bearer-token-file", "", "`FILE` that holds the token, read for each request; $LOKI_BEARER_TOKEN_FILE")
-	set.StringVar(&c.AuthHeader, "auth-header", "", "`HEADER` that carries user or token, Authorization if not given; $LOKI_AUTH_HEADER")
-	set.Func("header", "`NAME:VALUE` to send with each request; may be repeated", func(text string) error {
-		if name, _, ok := strings.Cut(text, ":"); !ok || strings.TrimSpace(name) == "" {
-			return fmt.Errorf("a header looks like Name: value")
-		}
-		f.headers = append(f.headers, text)
-		return nil
-	})
+	set.StringVar(&c.Address, "addr", "", "`URL` of the store (default: $LOKI_ADDR, or http://localhost:3100)")
+	set.StringVar(&c.Tenant, "org-id", "", "`TENANT` ID, for a multi-tenant store (or set $LOKI_ORG_ID)")
+	set.StringVar(&c.Username, "username", "", "`USER` for basic authentication (or set $LOKI_USERNAME)")
+	set.StringVar(&c.Password, "password", "",
+		"`PASSWORD` for basic authentication (prefer $LOKI_PASSWORD: other local users can see flags)")
+	set.StringVar(&c.BearerToken, "bearer-token", "", "bearer `TOKEN` (prefer $LOKI_BEARER_TOKEN)")
+	set.StringVar(&c.BearerTokenFile, "bearer-token-file", "",
+		"`FILE` containing the bearer token, read for each request (or set $LOKI_BEARER_TOKEN_FILE)")
+	set.StringVar(&c.AuthHeader, "auth-header", "",
+		"`HEADER` in which to send the credentials (default: $LOKI_AUTH_HEADER, or Authorization)")
+	set.Func("header", "HTTP header to send with each request, as `NAME:VALUE`; may be repeated",
+		func(text string) error {
+			if name, _, ok := strings.Cut(text, ":"); !ok || strings.TrimSpace(name) == "" {
+				return fmt.Errorf("expected a header in the form Name: value")
+			}
+			f.headers = append(f.headers, text)
+			return nil
+		})
 	f.tls.Register(set)
-	set.StringVar(&c.ProxyURL, "proxy-url", "", "`URL` of a proxy; $LOKI_HTTP_PROXY_URL, else the environment's proxy")
-	set.BoolVar(&f.compress, "compress", false, "request compressed responses; $LOKI_HTTP_COMPRESSION")
-	set.StringVar(&f.tags, "query-tags", "", "`TAGS` of queries that the store logs, such as team=web; $LOKI_QUERY_TAGS")
+	set.StringVar(&c.ProxyURL, "proxy-url", "",
+		"proxy `URL` (default: $LOKI_HTTP_PROXY_URL, or the standard proxy environment variables)")
+	set.BoolVar(&f.compress, "compress", false, "request compressed responses (or set $LOKI_HTTP_COMPRESSION)")
+	set.StringVar(&f.tags, "query-tags", "",
+		"query `TAGS` for the store's log, such as team=web (or set $LOKI_QUERY_TAGS)")
 	set.BoolVar(&f.noCache, "nocache", false, "bypass the store's results cache")
-	set.DurationVar(&c.Timeout, "timeout", def.Timeout, "timeout of a request; 0: none")
-	set.IntVar(&c.Retries, "retries", def.Retries, "maximum number of retries after status 429, 5xx or a failed connection; $LOKI_CLIENT_RETRIES")
+	set.DurationVar(&c.Timeout, "timeout", def.Timeout, "request timeout; 0 means no timeout")
+	set.IntVar(&c.Retries, "retries", def.Retries,
+		"maximum number of retries after status 429, 5xx or a failed connection (or set $LOKI_CLIENT_RETRIES)")
 	set.DurationVar(&c.MinBackoff, "min-backoff", def.MinBackoff, "minimum backoff between retries")
 	set.DurationVar(&c.MaxBackoff, "max-backoff", def.MaxBackoff, "maximum backoff between retries")
 }
@@ -110,7 +117,7 @@ func (f *Flags) retries(cfg *Config, lookup func(string) (string, bool)) error {
 	def := DefaultConfig()
 	if text, ok := lookup("LOKI_CLIENT_RETRIES"); ok && text != "" && cfg.Retries == def.Retries {
 		if _, err := fmt.Sscanf(text, "%d", &cfg.Retries); err != nil {
-			return fmt.Errorf("LOKI_CLIENT_RETRIES is no number")
+			return fmt.Errorf("LOKI_CLIENT_RETRIES is not a number")
 		}
 	}
 	if cfg.Retries < 0 {

@@ -18,7 +18,7 @@ func (f *Flags) With(settings ...string) (*Flags, error) {
 	for _, setting := range settings {
 		name, value, ok := strings.Cut(strings.TrimLeft(setting, "-"), "=")
 		if !ok || set.Lookup(name) == nil {
-			return nil, fmt.Errorf("want NAME=VALUE with the name of a connection flag, such as org-id=acme")
+			return nil, fmt.Errorf("expected NAME=VALUE with the name of a connection flag, such as org-id=acme")
 		}
 		if set.Set(name, value) != nil {
 			return nil, fmt.Errorf("the value of %s is invalid", name)

@@ -44,7 +44,7 @@ func (c *Client) Push(ctx context.Context, streams []wire.PushStream, encoding s
 		}
 		r.Body = body
 	default:
-		return fmt.Errorf("the encoding %q is unknown, only %s, %s and %s", encoding, PushSnappy, PushGzip, PushPlain)
+		return fmt.Errorf("unknown encoding %q: use %s, %s or %s", encoding, PushSnappy, PushGzip, PushPlain)
 	}
 	_, _, err := c.Do(ctx, r)
 	return err

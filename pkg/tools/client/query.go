@@ -97,7 +97,7 @@ func (e *Entry) UnmarshalJSON(text []byte) error {
 	}
 	var err error
 	if e.Timestamp, err = strconv.ParseInt(at, 10, 64); err != nil {
-		return fmt.Errorf("an entry has the time %q", at)
+		return fmt.Errorf("an entry has an invalid timestamp %q", at)
 	}
 	e.Metadata, e.Parsed = third.Metadata, third.Parsed
 	return nil
@@ -223,10 +223,10 @@ func (c *Client) query(ctx context.Context, request Request) (*Result, error) {
 		r.Scalar = &model.Scalar{}
 		err = json.Unmarshal(a.Data.Result, r.Scalar)
 	default:
-		err = fmt.Errorf("the type %q is unknown", r.Type)
+		err = fmt.Errorf("unknown result type %q", r.Type)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the answer of %s%s: %w", c.Address(), request.Path, err)
+		return nil, fmt.Errorf("cannot read the response from %s%s: %w", c.Address(), request.Path, err)
 	}
 	return r, nil
 }

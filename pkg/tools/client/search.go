@@ -9,7 +9,7 @@ import (
 )
 
 // ErrNoSearches is wrapped by the error of a store without the route for searches, such as Loki.
-var ErrNoSearches = errors.New("this store cannot translate a search, so write LogQL, or upgrade the store")
+var ErrNoSearches = errors.New("this store does not support the search syntax: write LogQL, or upgrade the store")
 
 // Translation is the LogQL of a search.
 type Translation struct {

@@ -89,7 +89,7 @@ func (t *Tail) Next(ctx context.Context) (*Frame, error) {
 		if errors.As(err, &closed) && closed.Reason != "" {
 			return nil, &TailEnded{Code: int(closed.Code), Reason: closed.Reason}
 		}
-		return nil, fmt.Errorf("the tail broke off: %w", err)
+		return nil, fmt.Errorf("the tail connection was lost: %w", err)
 	}
 	var f Frame
 	if err := json.Unmarshal(text, &f); err != nil {

@@ -14,11 +14,14 @@ type TLSFlags struct{ cfg promconfig.TLSConfig }
 // Register adds the flags to a set.
 func (f *TLSFlags) Register(set *flag.FlagSet) {
 	*f = TLSFlags{}
-	set.StringVar(&f.cfg.CAFile, "ca-cert", "", "`FILE` with the CA certificates to verify the store's certificate; $LOKI_CA_CERT_PATH")
-	set.StringVar(&f.cfg.CertFile, "cert", "", "`FILE` with a client certificate; $LOKI_CLIENT_CERT_PATH")
-	set.StringVar(&f.cfg.KeyFile, "key", "", "`FILE` with the client certificate's key; $LOKI_CLIENT_KEY_PATH")
-	set.StringVar(&f.cfg.ServerName, "tls-server-name", "", "`NAME` that the store's certificate is for, if the address has another")
-	set.BoolVar(&f.cfg.InsecureSkipVerify, "tls-skip-verify", false, "skip verification of the store's certificate; $LOKI_TLS_SKIP_VERIFY")
+	set.StringVar(&f.cfg.CAFile, "ca-cert", "",
+		"`FILE` with the CA certificates to verify the store's certificate (or set $LOKI_CA_CERT_PATH)")
+	set.StringVar(&f.cfg.CertFile, "cert", "", "`FILE` with a client certificate (or set $LOKI_CLIENT_CERT_PATH)")
+	set.StringVar(&f.cfg.KeyFile, "key", "", "`FILE` with the client certificate's key (or set $LOKI_CLIENT_KEY_PATH)")
+	set.StringVar(&f.cfg.ServerName, "tls-server-name", "",
+		"server `NAME` to expect in the store's certificate, if it differs from the address")
+	set.BoolVar(&f.cfg.InsecureSkipVerify, "tls-skip-verify", false,
+		"skip verification of the store's certificate (or set $LOKI_TLS_SKIP_VERIFY)")
 }
 
 // Load reads the certificates of the flags, or of the environment where a flag is not set.

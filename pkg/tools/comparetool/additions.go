@@ -26,7 +26,7 @@ func lackedByLoki(q query, loki, logstore answer) (lacked string) {
 			}
 		})
 	} else if loki.err == nil && syntax.UnwrapsTimestamp(expr) && firstDifference(loki, logstore) != nil {
-		lacked = "unwrap __timestamp__, and takes it for a missing label"
+		lacked = "unwrap __timestamp__, and treats it as a missing label"
 	}
 	return lacked
 }

@@ -17,26 +17,26 @@ import (
 )
 
 const help = `LOKI and LOGSTORE are the URLs of the stores. A FILE has rules or dashboards in YAML or JSON, or is a
-log of Loki's query frontend or ruler, a directory of such files, or - for the standard input. Each query is asked once.
+log of Loki's query frontend or ruler, a directory of such files, or - for the standard input. Each query is run once.
 
     logstore compare -org-id=acme http://loki:3100 http://localhost:3100 rules/ dashboards/ loki.log
     kubectl get configmaps,prometheusrules -A -o json | logstore compare http://loki:3100 http://localhost:3100 -
 
 Rules and dashboards may be part of ConfigMaps, Secrets, Helm's values, the resources of the operators of Prometheus,
-Loki and Grafana, Grafana's alert provisioning, and the listings of the rules API. Queries in PromQL are left out.
+Loki and Grafana, Grafana's alert provisioning, and the listings of the rules API. Queries in PromQL are skipped.
 
     equal       the same lines or points, apart from order, rounding, and ties at a limit or in topk
-    known       differences of ` + differencesPage + ` explain all that differs, or that will after the move
+    known       all differences, now or after the move, are documented in ` + differencesPage + `
     different   the answers differ in another way
     failed      a store has answered with an error
     incomplete  an answer has a warning
     untested    a store without lines would give the same answer, both stores reject the query, or Loki lacks a function
     skipped     the query cannot be read, or a variable has no value
 
-Of a log query, the newest -limit lines are compared, and the number of all lines. If a query depends on detected_level,
+For a log query, the newest -limit lines and the total line count are compared. If a query depends on detected_level,
 the levels of its newest -limit lines are detected again, with the default settings, as those of new lines will be.
 
-Rules are asked as range queries. An alert that never fires is asked again without its threshold, and an empty instant
+Rules are run as range queries. An alert that never fires is run again without its threshold, and an empty instant
 query as a range query. Dashboards use the saved values of their variables, but no ad hoc filters. Queries go to the
 tenant that their log line or resource names, and -org-id selects one of these tenants.
 If Loki's log lines have no detected_level, that label is not compared.
@@ -66,7 +66,7 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:    "compare",
 		Args:    "LOKI LOGSTORE FILE...",
-		Summary: "compare the answers to the queries of rules, dashboards and logs with Loki's",
+		Summary: "run queries from rules, dashboards and logs on Loki and logstore, and compare the results",
 		Help:    help,
 		Flags:   c.register,
 		Run:     c.run,
@@ -93,9 +93,10 @@ func (c *command) register(set *flag.FlagSet) {
 	}
 
 	c.span.Register(set, time.Hour)
-	set.Lookup("since").Usage = "begin so long before -to, if there is no -from: a `DURATION` such as 15m, 24h or 7d"
+	set.Lookup("since").Usage = "start this long before -to, unless -from is set: a `DURATION` such as 15m, 24h or 7d"
 	to := set.Lookup("to")
-	to.Usage, to.DefValue = "end of the time range, a `TIME` like -from, up to which Loki has flushed", defaultEnd
+	to.Usage, to.DefValue = "end of the time range, a `TIME` like -from; Loki must have flushed all lines "+
+		"up to it", defaultEnd
 	_ = to.Value.Set(defaultEnd) // A string flag takes any value.
 
 	set.Func("var", "`NAME=VALUE` of a dashboard variable, inserted as it is; may be repeated", cli.Pairs(c.variables))
@@ -203,13 +204,13 @@ func (c *command) collect(console *cli.IO, j *judge, paths []string) ([]query, e
 		return tenant != "" && q.tenant != "" && q.tenant != tenant
 	})
 	if len(queries) < found {
-		console.Notef("left out %s of other tenants", english.Plural(found-len(queries), "request"))
+		console.Notef("skipped %s of other tenants", english.Plural(found-len(queries), "request"))
 	}
 	if sources.foreign > 0 {
-		console.Notef("left out %s for other data sources", english.Plural(sources.foreign, "expression"))
+		console.Notef("skipped %s for other data sources", english.Plural(sources.foreign, "expression"))
 	}
 	if len(queries) == 0 {
-		return nil, errors.New("found no queries: give rules, dashboards, or Loki's log at level info")
+		return nil, errors.New("found no queries: pass rules, dashboards, or Loki's log at level info")
 	}
 	return queries, nil
 }

@@ -288,12 +288,12 @@ func TestMistakes(t *testing.T) {
 		code int
 		args []string
 	}{
-		"must be URLs":       {cli.ExitUsage, []string{store, "rules", "-"}},
-		"want NAME=VALUE":    {cli.ExitUsage, []string{"-loki=pasword=secret", store, store, "-"}},
-		"default of -to":     {cli.ExitUsage, []string{"-from=1h", store, store, "-"}},
-		"no such file":       {cli.ExitFailure, []string{store, store, "absent.yaml"}},
-		"of other tenants":   {cli.ExitFailure, []string{"-org-id=other", store, store, "-"}},
-		"the store wants a ": {cli.ExitFailure, []string{store, locked, "-"}},
+		"must be URLs":          {cli.ExitUsage, []string{store, "rules", "-"}},
+		"expected NAME=VALUE":   {cli.ExitUsage, []string{"-loki=pasword=secret", store, store, "-"}},
+		"default of -to":        {cli.ExitUsage, []string{"-from=1h", store, store, "-"}},
+		"no such file":          {cli.ExitFailure, []string{store, store, "absent.yaml"}},
+		"of other tenants":      {cli.ExitFailure, []string{"-org-id=other", store, store, "-"}},
+		"the store requires a ": {cli.ExitFailure, []string{store, locked, "-"}},
 	} {
 		code, _, stderr := run(t, nil, logfmtLine, c.args...)
 		require.Equal(t, c.code, code, stderr)

@@ -37,7 +37,7 @@ func (j *judge) checkLinesMatter(ctx context.Context, q query, logstore answer, 
 		r.addNote("cannot tell whether any line has affected the answers: " + blank.err.Error())
 	case firstDifference(blank, logstore) == nil:
 		r.Verdict, r.vacuous = Untested, true
-		r.addNote("a store without any line gives the same answer")
+		r.addNote("an empty store would give the same result")
 	}
 }
 
@@ -90,9 +90,9 @@ func (j *judge) checkOlderLines(ctx context.Context, q query, r *Result) {
 	}
 	r.Difference = firstDifference(loki, logstore)
 	if r.Difference == nil {
-		r.addNote(fmt.Sprintf("both stores count %.0f in all", loki.items[0].value))
+		r.addNote(fmt.Sprintf("both stores count %.0f lines in total", loki.items[0].value))
 		return
 	}
-	r.addNote("they are equal, but the numbers of all lines differ")
+	r.addNote("they are equal, but the total line counts differ")
 	j.explain(ctx, q, loki, logstore, r)
 }

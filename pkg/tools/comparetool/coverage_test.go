@@ -39,7 +39,7 @@ func TestLinesBeyondTheLimit(t *testing.T) {
 	store := serve(t, counting("9"))
 	code, stdout, _ := run(t, nil, panelOf(text), "-limit=3", store, store, "-")
 	require.Equal(t, cli.ExitOK, code)
-	require.Contains(t, stdout, "only the newest 3 lines were compared (-limit); both stores count 9 in all")
+	require.Contains(t, stdout, "only the newest 3 lines were compared (-limit); both stores count 9 lines in total")
 	require.Contains(t, stdout, "1 equal (1 only in the newest lines)")
 
 	_, stdout, _ = run(t, nil, panelOf(text), "-limit=4", store, store, "-")

@@ -80,7 +80,7 @@ func (c *collector) checkLibraryPanel(uid string, s scope) {
 	if !exported && (s.sourceType == "" || s.sourceType == "loki") {
 		c.add(query{
 			source:  s.source(),
-			problem: "the file lacks this library panel: export the dashboard for use in another instance",
+			problem: "this library panel is not in the file: export the dashboard for use in another instance",
 		})
 	}
 }

@@ -93,7 +93,7 @@ var helmAction = regexp.MustCompile(`\{\{-?\s*(include |toYaml |.*\.(Values|Rele
 
 func explainYAML(text []byte, err error) error {
 	if helmAction.Match(text) {
-		return errors.New("this is a template of a Helm chart: give the output of `helm template`")
+		return errors.New("this is a Helm chart template: pass the output of `helm template`")
 	}
 	line, message := yamlerr.Explain(text, err)
 	if line == 0 {

@@ -112,7 +112,8 @@ func (j *judge) compareAnswers(ctx context.Context, q query, loki, logstore answ
 	compared, _ := comparableItems(loki, logstore)
 	switch {
 	case r.Difference == nil && len(compared) == 0:
-		r.Verdict, r.Note = Untested, "all lines have one timestamp, and the limit cuts through them: raise -limit"
+		r.Verdict, r.Note = Untested, "all lines have the same timestamp, and only some fit within the "+
+			"limit: raise -limit"
 	case r.Difference == nil:
 		r.Verdict = Equal
 	default:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/english"
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/pipeline"
@@ -61,8 +62,8 @@ func (j *judge) checkLevels(ctx context.Context, q query, r *Result) {
 			r.Known = append(r.Known, link)
 		}
 	case stored > 0:
-		r.addNote(fmt.Sprintf("after the move, logstore detects the levels; that changes nothing for %d sampled lines",
-			stored))
+		r.addNote(fmt.Sprintf("after the move, logstore detects the levels; that changes nothing for %s",
+			english.Plural(stored, "sampled line")))
 	}
 }
 

@@ -141,5 +141,5 @@ func (r *Report) findings(failIfUntested bool) error {
 	if !failIfUntested {
 		open -= r.Counts[Untested]
 	}
-	return cli.Findings(nil, open, "%d of %d queries need a look", open, len(r.Results))
+	return cli.Findings(nil, open, "%d of %d queries need review", open, len(r.Results))
 }

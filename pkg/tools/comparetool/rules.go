@@ -25,7 +25,7 @@ func (c *collector) addRule(expr any, s scope) {
 	q := query{source: s.source(), kind: ruleQuery, tenant: s.tenant}
 	written := texts(expr)
 	if len(written) != 1 {
-		q.problem = "the expression is not a text: put it in quotes"
+		q.problem = "the expression is not a string: put it in quotes"
 		c.add(q)
 		return
 	}

@@ -65,12 +65,12 @@ func TestDashboards(t *testing.T) {
 	require.Equal(t, []query{
 		{source: "f: Library", text: `{app="library"}`},
 		{source: "f: Nested", text: `sum(rate({app=~"a|b"}[3600s]))`, kind: instantQuery},
-		{source: "f: Mixed", text: `{pod="$pod"}`, problem: "no value for $pod: give -var pod=VALUE"},
+		{source: "f: Mixed", text: `{pod="$pod"}`, problem: "no value for $pod: pass -var pod=VALUE"},
 		{source: "f: Default", text: `rate({app="c"}[15s])`},
 		{source: "f: Repeated", text: `{app="a"}`},
 		{
 			source:  "f: Linked",
-			problem: "the file lacks this library panel: export the dashboard for use in another instance",
+			problem: "this library panel is not in the file: export the dashboard for use in another instance",
 		},
 	}, read(t, classicDashboard))
 
@@ -116,7 +116,7 @@ func TestVariables(t *testing.T) {
 	}
 	for _, text := range []string{"$none", "$undefined", "${one:lucene}", "${__user.login}", "${__from:date}"} {
 		_, problem := e.expand(text)
-		require.Contains(t, problem, "give -var", text)
+		require.Contains(t, problem, "pass -var", text)
 	}
 }
 

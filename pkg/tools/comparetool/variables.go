@@ -142,7 +142,7 @@ func (e *expander) expand(text string) (expanded, problem string) {
 		return written
 	})
 	if len(missing) > 0 {
-		problem = fmt.Sprintf("no value for %s: give %s", strings.Join(missing, ", "), strings.Join(flags, " "))
+		problem = fmt.Sprintf("no value for %s: pass %s", strings.Join(missing, ", "), strings.Join(flags, " "))
 	}
 	return expanded, problem
 }

@@ -96,7 +96,8 @@ type configMapReference struct {
 func (c *collector) checkReferences() {
 	for _, r := range c.references {
 		if !slices.Contains(c.configMaps, r.name) {
-			c.add(query{source: r.source, problem: "the dashboard is in the ConfigMap " + r.name + ": give that, too"})
+			c.add(query{source: r.source, problem: "the dashboard is in the ConfigMap " + r.name + ": pass " +
+				"that ConfigMap too"})
 		}
 	}
 }

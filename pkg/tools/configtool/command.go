@@ -26,7 +26,8 @@ func Command() *cli.Command {
 type expansion struct{ on bool }
 
 func (e *expansion) register(set *flag.FlagSet) {
-	set.BoolVar(&e.on, "config.expand-env", false, "replace ${VAR} and ${VAR:default} in the file by environment variables")
+	set.BoolVar(&e.on, "config.expand-env", false,
+		"replace ${VAR} and ${VAR:default} in the file with environment variables")
 }
 
 // check are the flags of `config check`.
@@ -43,10 +44,10 @@ func checkCommand() *cli.Command {
 		Help: `Reads the file strictly and lists its keys with their lines: used, used under an old name, without effect and why, or rejected and what to do.
 A * marks values that differ from the default. Then it puts, gets, lists and deletes an object in each bucket, tries a conditional put,
 sets, gets and deletes a key in each Redis, and asks each Alertmanager for its status. Nothing else is touched. It warns of a bucket without
-conditional puts, of an S3 bucket that keeps old versions of deleted objects for good, and of a lifecycle rule of S3 that would remove or
+conditional puts, of an S3 bucket that keeps old versions of deleted objects forever, and of a lifecycle rule of S3 that would remove or
 archive the store's state, or chunks and index files that the retention keeps.
 
-If the file sets a retention or a size bound, the command reads the index, and says for each tenant which days, streams and bytes the file would delete.
+If the file sets a retention or a size limit, the command reads the index, and says for each tenant which days, streams and bytes the file would delete.
 It warns of retention selectors and overrides that match nothing.
 
 Exit code 2 means that the file is rejected, 3 that a connection test failed.
@@ -116,7 +117,7 @@ func (c *check) run(ctx context.Context, io *cli.IO, args []string) error {
 	case len(e.Errors) > 1:
 		return cli.Usagef("%s: the store would not start: %d errors", args[0], len(e.Errors))
 	}
-	return cli.Findings(nil, failed, "%d of %d tries failed", failed, len(r.Tried))
+	return cli.Findings(nil, failed, "%d of %d connection tests failed", failed, len(r.Tried))
 }
 
 func (r *Report) write(io *cli.IO) error {

@@ -52,7 +52,7 @@ func TestCheckTriesDirectories(t *testing.T) {
 	code, out, errs = run(t, "check", file)
 	require.Equal(t, 3, code, errs)
 	require.Contains(t, out, "FAIL bucket filesystem")
-	require.Contains(t, out, "this user may write to")
+	require.Contains(t, out, "must be writable by this user")
 }
 
 func TestExitCodes(t *testing.T) {

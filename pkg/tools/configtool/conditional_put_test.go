@@ -14,7 +14,7 @@ func TestCheckTriesConditionalPut(t *testing.T) {
 		code int
 		text string
 	}{
-		http.StatusBadRequest:          {0, "warning: the bucket has no conditional put"},
+		http.StatusBadRequest:          {0, "warning: the bucket does not support conditional puts"},
 		http.StatusInternalServerError: {3, "cannot put conditionally"},
 	} {
 		s3 := &versionedServer{}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"logstore/internal/english"
 	"logstore/pkg/config"
 	"logstore/pkg/tools/cli"
 )
@@ -16,7 +17,8 @@ func convertCommand() *cli.Command {
 	var expand expansion
 	var output string
 	return &cli.Command{
-		Name: "convert", Args: "FILE", Summary: "convert the file of any release of Loki into one for this store",
+		Name: "convert", Args: "FILE", Summary: "convert a configuration file from any Loki release for " +
+			"use with logstore",
 		Help: `Removes keys without effect and rejected ones, and renames keys with old names. Comments in the file say what was done and
 why; the changes are listed on the standard error, too. Comments and variables of the file stay.
 
@@ -57,7 +59,8 @@ Exit code 3 means that something needs a manual decision, such as an object stor
 			for _, p := range c.Problems {
 				io.Notef("problem: %s", p)
 			}
-			return cli.Findings(nil, len(c.Problems), "%d things are left to decide", len(c.Problems))
+			return cli.Findings(nil, len(c.Problems), "%s left to resolve by hand",
+				english.Plural(len(c.Problems), "problem"))
 		},
 	}
 }

@@ -111,7 +111,7 @@ func (c *lifecycleCheck) lostLogs(ctx context.Context, a *cloud.LifecycleAction)
 		if periodExpired || kept > 0 && a.Age >= kept {
 			return
 		}
-		loss := "the retention keeps " + objects + " for ever"
+		loss := "the retention keeps " + objects + " forever"
 		if kept > 0 {
 			loss = "the retention keeps " + objects + " for " + blocks.FormatDuration(kept)
 		}
@@ -174,7 +174,7 @@ func (c *lifecycleCheck) mayHaveChunks(ctx context.Context, prefix string) bool 
 		return false
 	}
 
-	errForeign := errors.New("the first object is no chunk")
+	errForeign := errors.New("the first object is not a chunk")
 	err := c.bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		if _, err := (store.ObjectStore{ChunkDelimiter: c.where.ChunkDelimiter()}).ParseChunkKey(o.Key); err != nil {
 			return errForeign

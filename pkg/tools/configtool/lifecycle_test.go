@@ -53,7 +53,7 @@ func TestCheckWarnsOfLifecycleRules(t *testing.T) {
 		month   = "<Expiration><Days>30</Days></Expiration>"
 		tag     = "<Tag><Key>a</Key><Value>b</Value></Tag>"
 		state   = "needs its state in "
-		forEver = "keeps chunks for ever"
+		forEver = "keeps chunks forever"
 		single  = "auth_enabled: false\n"
 		several = "auth_enabled: true\n"
 	)

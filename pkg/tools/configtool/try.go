@@ -260,7 +260,7 @@ func (r *Result) tryBucket(
 		{"get", func() error {
 			got, err := b.Get(ctx, key)
 			if err == nil && !bytes.Equal(got, body) {
-				err = errors.New("it is not what was written")
+				err = errors.New("the data read back differs from what was written")
 			}
 			return err
 		}},
@@ -278,7 +278,8 @@ func (r *Result) tryBucket(
 		requests = append(requests, request{"put conditionally", func() error {
 			has, err := objstore.HasConditionalPut(ctx, b, objectName())
 			if err == nil && !has {
-				r.Warnings = append(r.Warnings, "the bucket has no conditional put: the compactor works, but takes longer to get its lock")
+				r.Warnings = append(r.Warnings, "the bucket does not support conditional puts: the compactor works, "+
+					"but takes longer to get its lock")
 			}
 			return err
 		}})
@@ -304,7 +305,8 @@ func bucketAdvice(text string, where config.ObjectStore) string {
 	}
 	switch {
 	case where.Kind == config.KindFilesystem, has("the filesystem store"):
-		return strings.Join(strings.Fields("the directory "+where.Directory+" must be one that this user may write to"), " ")
+		return strings.Join(strings.Fields("the directory "+where.Directory+" must be writable "+
+			"by this user"), " ")
 	case has("NoSuchBucket"):
 		return "create the bucket, or correct bucketnames"
 	case has("bucket does not exist"):
@@ -316,30 +318,32 @@ func bucketAdvice(text string, where config.ObjectStore) string {
 	case where.Kind == config.KindGCS && has("credentials"):
 		return "set service_account, name its file in GOOGLE_APPLICATION_CREDENTIALS, or give the workload an identity"
 	case where.Kind == config.KindAzure && has("AuthenticationFailed"):
-		return "correct account_key or connection_string; the clock must be right, too"
+		return "check account_key or connection_string; the clock must be right, too"
 	case where.Kind == config.KindAzure && has("HTTP 403"):
 		return "the identity needs the role Storage Blob Data Contributor on the container"
 	case where.Kind == config.KindAzure && has("Azure AD"):
 		return "set account_key or connection_string, or give the machine or workload an identity"
 	case has("get credentials"):
-		return "no credentials for S3: none are in the configuration or in AWS's environment and files, and the metadata service of the machine, which was asked last, gives none. " +
-			"Set access_key_id and secret_access_key, or give the machine or workload a role"
+		return "no credentials for S3: none were found in the configuration, the AWS environment variables and " +
+			"files, or the instance metadata service. Set access_key_id and secret_access_key, or give the machine " +
+			"or workload a role"
 	case has("InvalidAccessKeyId", "SignatureDoesNotMatch"):
-		return "correct access_key_id and secret_access_key"
+		return "check access_key_id and secret_access_key"
 	case has("AccessDenied", "Forbidden", "StatusCode: 403"):
 		return "the user needs s3:PutObject, s3:GetObject, s3:ListBucket and s3:DeleteObject on the bucket"
 	case has("PermanentRedirect", "AuthorizationHeaderMalformed"):
-		return "correct region"
+		return "check the region setting"
 	case has("no such host"):
-		return "correct endpoint; with a server that has no host for each bucket set s3forcepathstyle: true"
+		return "check the endpoint setting; if the server does not support virtual-hosted buckets, " +
+			"set s3forcepathstyle: true"
 	case has("connection refused", "deadline exceeded", "i/o timeout"):
-		return "nothing answers at the endpoint from here: correct endpoint, or open the network"
+		return "the endpoint is unreachable from this machine: check the endpoint setting and the firewall"
 	case has("server gave HTTP response to HTTPS client"):
 		return "the server speaks plain HTTP: set insecure: true"
 	case has("certificate"):
-		return "name the authority that signed the server's certificate in http_config.ca_file"
+		return "specify the CA that signed the server's certificate in http_config.ca_file"
 	}
-	return "correct the block of storage_config that the object store has"
+	return "check the settings of this object store in storage_config"
 }
 
 // tryCaches tests each Redis once, however many caches use it.
@@ -372,15 +376,16 @@ func tryCaches(ctx context.Context, cfg *config.Config, timeout time.Duration) [
 func redisAdvice(text string) string {
 	switch {
 	case strings.Contains(text, "NOAUTH"), strings.Contains(text, "WRONGPASS"), strings.Contains(text, "AUTH"):
-		return "correct redis.username and redis.password"
+		return "check redis.username and redis.password"
 	case strings.Contains(text, "NOPERM"):
-		return "the user needs the commands SET, GET and DEL"
+		return "the user needs permission for the commands SET, GET and DEL"
 	case strings.Contains(text, "tls:"), strings.Contains(text, "certificate"), strings.Contains(text, "EOF"):
-		return "redis.tls_enabled must be what the server speaks"
+		return "redis.tls_enabled must match the server's TLS setting"
 	case strings.Contains(text, "no such host"), strings.Contains(text, "refused"), strings.Contains(text, "timeout"), strings.Contains(text, "deadline"):
-		return "nothing answers at redis.endpoint from here: correct it, or open the network; without Redis the store works, slower"
+		return "redis.endpoint is unreachable from this machine: check the address and the firewall; the store works " +
+			"without Redis, but more slowly"
 	}
-	return "correct the cache's block redis"
+	return "check the redis block of this cache"
 }
 
 func tryAlertmanagers(ctx context.Context, c alertmanager.Config, timeout time.Duration) []Result {
@@ -397,7 +402,8 @@ func tryAlertmanagers(ctx context.Context, c alertmanager.Config, timeout time.D
 		r := Result{What: "alertmanager", Where: s.Address}
 		r.step("status", s.Took)
 		if s.Err != nil {
-			r.fail(s.Err, "correct ruler.alertmanager_url and ruler.alertmanager_client; alerts wait in memory while no Alertmanager answers")
+			r.fail(s.Err, "check ruler.alertmanager_url and ruler.alertmanager_client; alerts wait in memory while "+
+				"no Alertmanager answers")
 		}
 		out = append(out, r)
 	}

@@ -29,7 +29,7 @@ the lines and bytes of each rule.
 
 LOGFILE may be compressed; - is the standard input. Each line is one entry.
 
-Without -label, every rule's selector is taken to match. Without -org-id, every rule's tenants are taken to match.
+Without -label, every rule's selector is assumed to match. Without -org-id, every rule's tenants are assumed to match.
 
   logstore ingest-rules test rules.yaml /var/log/nginx/access.log -label app=nginx`,
 		Flags: o.register,
@@ -39,7 +39,7 @@ Without -label, every rule's selector is taken to match. Without -org-id, every 
 	}
 	return &cli.Command{
 		Name:    "ingest-rules",
-		Summary: "try the rules that drop and mask pushed lines (logstore.ingest_rules.file)",
+		Summary: "test the rules that drop and mask pushed lines (logstore.ingest_rules.file)",
 		Sub:     []*cli.Command{test},
 	}
 }
@@ -56,10 +56,11 @@ type options struct {
 
 func (o *options) register(set *flag.FlagSet) {
 	o.labels, o.metadata = map[string]string{}, map[string]string{}
-	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", cli.Pairs(o.labels))
-	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", cli.Pairs(o.metadata))
+	set.Func("label", "stream label as `NAME=VALUE`; may be repeated", cli.Pairs(o.labels))
+	set.Func("metadata", "structured metadata to add to each line, as `NAME=VALUE`; may be repeated",
+		cli.Pairs(o.metadata))
 	set.StringVar(&o.tenant, "org-id", "", "`TENANT` that pushes the lines")
-	set.StringVar(&o.tenant, "tenant", "", "another name of -org-id: the `TENANT` that pushes the lines")
+	set.StringVar(&o.tenant, "tenant", "", "alias for -org-id: the `TENANT` that pushes the lines")
 	set.StringVar(&o.configFile, "config.file", "",
 		"configuration `FILE` of the store, if it changes how service names, levels or fields are discovered")
 	set.IntVar(&o.examples, "examples", 5, "number of `LINES` to show for each rule")
@@ -68,10 +69,10 @@ func (o *options) register(set *flag.FlagSet) {
 
 func (o *options) test(ctx context.Context, out *cli.IO, rulesFile, logFile string) error {
 	if rulesFile == "" {
-		return cli.Usagef("the name of the file of rules is empty")
+		return cli.Usagef("the rules file name is empty")
 	}
 	if o.tenant != "" && !tenant.Valid(o.tenant) {
-		return cli.Usagef("-org-id: %q is not the ID of one tenant", o.tenant)
+		return cli.Usagef("-org-id: %q is not a single valid tenant ID", o.tenant)
 	}
 	rules, err := config.IngestRules{File: rulesFile}.Read()
 	if err != nil {
@@ -85,13 +86,13 @@ func (o *options) test(ctx context.Context, out *cli.IO, rulesFile, logFile stri
 		return cli.Usagef("%w", err)
 	}
 	if len(o.labels) == 0 {
-		out.Notef("No -label is given, so every rule's selector is taken to match.")
+		out.Notef("No -label is given, so every rule's selector is assumed to match.")
 		rules.IgnoreSelectors()
 		o.labels["filename"] = logFile
 	}
 	if o.tenant == "" {
 		if rules.IgnoreTenants() {
-			out.Notef("No -org-id is given, so every rule's tenants are taken to match.")
+			out.Notef("No -org-id is given, so every rule's tenants are assumed to match.")
 		}
 		o.tenant = tenant.Default
 	}

@@ -46,14 +46,14 @@ debug    drop (dry run)  1      23
 
 The store would keep 2 of 4 lines, and 28 of 59 bytes.
 `, out)
-	require.Contains(t, notes, "every rule's selector is taken to match")
-	require.Contains(t, notes, "every rule's tenants are taken to match")
+	require.Contains(t, notes, "every rule's selector is assumed to match")
+	require.Contains(t, notes, "every rule's tenants are assumed to match")
 }
 
 func TestWarningOnDuration(t *testing.T) {
 	rules := `rules: [{name: fast, action: drop, match: '{app="a"} | __search__=~"? duration<1s"'}]`
 	_, notes := run(t, cli.ExitOK, writeFile(t, rules), writeFile(t, logText))
-	require.Equal(t, 1, strings.Count(notes, `in drop rule "fast", duration matches`), notes)
+	require.Equal(t, 1, strings.Count(notes, `in drop rule "fast", "duration" matches`), notes)
 }
 
 func TestStreamAndTenant(t *testing.T) {

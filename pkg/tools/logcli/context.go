@@ -27,7 +27,7 @@ func (c *contextFlags) register(set *flag.FlagSet) {
 	add := func(short, long, usage string, n *int) {
 		parse := func(text string) (err error) {
 			if *n, err = strconv.Atoi(text); err != nil || *n < 0 {
-				return errors.New("it must be a number of lines, 0 or more")
+				return errors.New("expected a non-negative number of lines")
 			}
 			*n = min(*n, maxContext)
 			return nil
@@ -35,9 +35,9 @@ func (c *contextFlags) register(set *flag.FlagSet) {
 		set.Func(long, usage, parse)
 		set.Func(short, "short for -"+long+": a number of `LINES`", parse)
 	}
-	add("A", "after-context", "write this number of later `LINES` of its stream with each match", &c.after)
-	add("B", "before-context", "write this number of earlier `LINES` of its stream with each match", &c.before)
-	add("C", "context", "write this number of earlier and later `LINES` of its stream with each match", &c.around)
+	add("A", "after-context", "show this many `LINES` from the same stream after each match", &c.after)
+	add("B", "before-context", "show this many `LINES` from the same stream before each match", &c.before)
+	add("C", "context", "show this many `LINES` from the same stream before and after each match", &c.around)
 }
 
 // lines returns the numbers of earlier and later lines. As with grep, -A and -B take precedence over -C.
@@ -57,8 +57,8 @@ func (c *contextFlags) wanted() bool {
 }
 
 // errNoContext refuses context where there are no stored lines to take it from.
-var errNoContext = cli.Usagef("-A, -B and -C are for log queries over a time range: " +
-	"not for metric queries, -tail, -stdin or -part-path-prefix")
+var errNoContext = cli.Usagef("-A, -B and -C are for log queries over a time range, not for metric queries, -tail, " +
+	"-stdin or -part-path-prefix")
 
 // contextWriter writes matches with the lines around them, each line once.
 type contextWriter struct {

@@ -107,7 +107,7 @@ func TestContextInGroups(t *testing.T) {
 		"not for metric queries": {"-C=1", `rate({app="a"}[1m])`},
 		"-tail":                  {"-C=1", "-tail", `{app="a"}`},
 		"leave that stage out":   {"-C=1", `{app="a"} | drop pod`},
-		"0 or more":              {"-A=-1", `{app="a"}`},
+		"non-negative":           {"-A=-1", `{app="a"}`},
 	} {
 		code, _, errs := runQuery(t, nil, append([]string{addr}, args...)...)
 		require.NotZero(t, code)

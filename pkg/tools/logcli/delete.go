@@ -24,7 +24,8 @@ func deleteCommand() *cli.Command {
 func explainDelete(err error) error {
 	var refused *client.StatusError
 	if errors.As(err, &refused) && refused.Status == http.StatusNotFound && strings.Contains(refused.Message, "page not found") {
-		return errors.New("the store takes no delete requests: set compactor.retention_enabled in its configuration")
+		return errors.New("the store does not accept delete requests: set compactor.retention_enabled " +
+			"in its configuration")
 	}
 	return err
 }
@@ -60,7 +61,7 @@ func deleteCreateCommand() *cli.Command {
 	var dryRun bool
 	return &cli.Command{
 		Name: "create", Args: "QUERY", Summary: "create a request to delete the lines of a query in a time range",
-		Help: `The query is a selector, perhaps with filters and parsers. -from must be given. Queries hide the lines at once. The
+		Help: `The query is a selector, optionally with filters and parsers. -from must be given. Queries hide the lines at once. The
 store deletes them later, and until then the request can be cancelled. The command writes the id of the request.
 
 A line that passes a filter only because a parser, a comparison or a template fails on it is not deleted, unless the
@@ -74,12 +75,12 @@ query asks for it by __error__.
 			c.register(set)
 			s.Register(set, 0)
 			interval = 0
-			set.Var(&interval, "max-interval", "with line filters: `DURATION` of the parts into which the request is split")
+			set.Var(&interval, "max-interval", "split a request with line filters into parts of this `DURATION`")
 			set.BoolVar(&dryRun, "dry-run", false, "show the number of lines and examples, and create no request")
 		},
 		Run: c.run(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 			if s.from == "" && s.since == 0 {
-				return cli.Usagef("-from or -since must say from when on lines are deleted")
+				return cli.Usagef("-from or -since is required to set the start of the deletion")
 			}
 			now := time.Now().Truncate(time.Millisecond)
 			span, err := s.At(now)
@@ -109,7 +110,8 @@ func deleteCancelCommand() *cli.Command {
 		Name: "cancel", Args: "ID", Summary: "cancel a delete request", Help: deleteHelp + connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			c.register(set)
-			set.BoolVar(&force, "force", false, "cancel even if the time for it is over, or a part is deleted")
+			set.BoolVar(&force, "force", false,
+				"cancel even if the cancellation period is over or some lines are already deleted")
 		},
 		Run: c.run(func(ctx context.Context, _ *cli.IO, cl *client.Client, args []string) error {
 			return explainDelete(cl.CancelDelete(ctx, args[0], force))

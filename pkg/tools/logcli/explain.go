@@ -12,7 +12,7 @@ import (
 	"logstore/pkg/tools/client"
 )
 
-const explainHelp = "write the source of each part of the result to the standard error, and hints to make the query faster"
+const explainHelp = "explain on standard error how the query was executed, with hints to make it faster"
 
 // explain sums up the execution of the parts of a query, and keeps the latest advice.
 func (s *stats) explain(e *client.Explanation) {

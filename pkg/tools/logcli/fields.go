@@ -23,14 +23,18 @@ const defaultLineLimit = 1000
 func fieldsCommand() *cli.Command {
 	f := &fields{}
 	return &cli.Command{
-		Name: "detected-fields", Args: "QUERY|TERM... [FIELD]", Summary: "list the fields that lines have, or the values of one",
-		Help: "The fields are those of structured metadata, of JSON, else of logfmt. They come from all lines of the time range,\n" +
-			"or from the newest lines if the query has filters. Values come from the newest lines.\n\n" +
-			"  logstore detected-fields '{app=\"web\"}'\n  logstore detected-fields '{app=\"web\"}' status\n\n" + connectHelp,
+		Name: "detected-fields", Args: "QUERY|TERM... [FIELD]",
+		Summary: "list the fields found in log lines, or the values of one field",
+		Help: "Fields are read from structured metadata, and from JSON or logfmt. They come from all lines of the " +
+			"time range,\n" +
+			"or from the newest lines if the query has filters. Values come from the newest lines.\n\n  logstore " +
+			"detected-fields '{app=\"web\"}'\n  logstore detected-fields '{app=\"web\"}' status\n\n" +
+			connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			f.lookup.register(set)
 			set.IntVar(&f.Limit, "limit", 100, "maximum number of `FIELDS`, or values, to list")
-			set.IntVar(&f.LineLimit, "line-limit", 0, "look only at so many of the newest `LINES`, within the store's own limit")
+			set.IntVar(&f.LineLimit, "line-limit", 0,
+				"examine only this many of the newest `LINES`, up to the store's own limit")
 		},
 		Run: f.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			f.Catalogue, f.LineLimit = f.LineLimit == 0, cmp.Or(f.LineLimit, defaultLineLimit)

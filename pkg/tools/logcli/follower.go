@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"logstore/internal/backoff"
+	"logstore/internal/english"
 	"logstore/pkg/tools/client"
 )
 
@@ -79,7 +80,7 @@ func (f *follower) run(ctx context.Context) error {
 		}
 		pause := retry.Next()
 		if !isDurationLimit(err) {
-			f.note("%v; coming back in %s", err, pause.Round(10*time.Millisecond))
+			f.note("%v; reconnecting in %s", err, pause.Round(10*time.Millisecond))
 		}
 		if err := backoff.Sleep(ctx, pause); err != nil {
 			return err
@@ -236,7 +237,7 @@ func (f *follower) dropped(ctx context.Context, list []client.Dropped) error {
 			oldest = min(oldest, at)
 		}
 	}
-	f.note("the store left out %d lines, since more came than could be shown in time: asking for them", len(list))
+	f.note("the tail fell behind and the store skipped %s; catching up", english.Plural(len(list), "line"))
 	return f.query(ctx, max(oldest, f.horizon))
 }
 

@@ -18,7 +18,7 @@ func instantCommand() *cli.Command {
 	var limit int
 	var withStats, explain bool
 	return &cli.Command{
-		Name: "instant-query", Args: "QUERY", Summary: "run a metric query at one time",
+		Name: "instant-query", Args: "QUERY", Summary: "run a metric query at a single point in time",
 		Help: `The query is a metric query in LogQL, or - to read it from the standard input. The result is written as JSON, with
 -output=table in columns.
 

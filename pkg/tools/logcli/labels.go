@@ -24,11 +24,11 @@ func labelsCommand() *cli.Command {
 	return &cli.Command{
 		Name:    "labels",
 		Args:    "[LABEL] [SELECTOR|TERM...]",
-		Summary: "list the labels, or the values of one",
+		Summary: "list label names, or the values of one label",
 		Help:    "  logstore labels\n  logstore labels -since=24h app env:prod\n\n" + connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			f.register(set)
-			set.StringVar(&f.query, "query", "", "only of streams that this `SELECTOR` or search matches")
+			set.StringVar(&f.query, "query", "", "only consider streams that match this `SELECTOR` or search")
 		},
 		Run: f.over(f.list),
 	}

@@ -85,8 +85,8 @@ func volumeInParts(
 			return err
 		}
 		if len(found.Vector)+len(found.Matrix) >= r.Limit {
-			io.Warn(fmt.Sprintf("the time range was fetched in parts, and only the %d largest "+
-				"series of each part were added up; sum up by fewer labels (-targetLabels)", r.Limit))
+			io.Warn(fmt.Sprintf("the time range was fetched in parts, and only the %d largest series of each part "+
+				"were added up; aggregate by fewer labels (-targetLabels)", r.Limit))
 		}
 		sums.addPart(found, part)
 		return nil

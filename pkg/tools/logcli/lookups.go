@@ -58,11 +58,12 @@ func seriesCommand() *cli.Command {
 	var analyze bool
 	return &cli.Command{
 		Name: "series", Args: "[SELECTOR|TERM...]", Summary: "list streams by their labels, or count the values of labels",
-		Help: "Without a selector all streams are listed. -analyze-labels shows which labels make many streams.\n\n" +
-			"  logstore series -analyze-labels '{env=\"prod\"}'\n\n" + connectHelp,
+		Help: "Without a selector all streams are listed. -analyze-labels shows which labels create many " +
+			"streams.\n\n  logstore series -analyze-labels '{env=\"prod\"}'\n\n" +
+			connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			l.register(set)
-			set.BoolVar(&analyze, "analyze-labels", false, "count the values of each label instead")
+			set.BoolVar(&analyze, "analyze-labels", false, "count the values of each label instead of listing streams")
 		},
 		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			selectors, err := l.selectorsOf(ctx, io, cl, args)

@@ -14,7 +14,7 @@ func MCPCommand(version string) *cli.Command {
 	var c conn
 	return &cli.Command{
 		Name:    "mcp",
-		Summary: "serve the tools of a running store to an agent, by MCP over stdio",
+		Summary: "expose a running store's tools to an AI agent, using MCP over stdio",
 		Help: `Speaks the Model Context Protocol on standard input and output, and passes each call of a tool to the
 store. An MCP client starts this command. Clients that speak HTTP can use the store's route /mcp instead.
 
@@ -22,7 +22,7 @@ store. An MCP client starts this command. Clients that speak HTTP can use the st
 		Flags: c.register,
 		Run: c.run(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 			if len(args) > 0 {
-				return cli.Usagef("mcp takes no arguments; name the store with -addr")
+				return cli.Usagef("mcp takes no arguments; specify the store with -addr")
 			}
 			err := mcp.ServeStdio(ctx, io.Stdin, io.Stdout, version,
 				func(ctx context.Context, tool string, arguments json.RawMessage) (string, bool, error) {

@@ -67,7 +67,7 @@ func metricRange(ctx context.Context, cl *client.Client, r client.Range, all *st
 			return err
 		}
 		if result.Type != client.Matrix {
-			return fmt.Errorf("the store answers a metric query with a %s", result.Type)
+			return fmt.Errorf("unexpected result type %s for a metric query", result.Type)
 		}
 		all.add(result)
 		for _, s := range result.Matrix {

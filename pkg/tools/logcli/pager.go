@@ -144,7 +144,7 @@ func (p *pager) fetch(ctx context.Context, w client.TimeRange, limit int) ([]cli
 		return nil, err
 	}
 	if result.Type != client.Streams {
-		return nil, fmt.Errorf("the store answers a log query with a %s", result.Type)
+		return nil, fmt.Errorf("unexpected result type %s for a log query", result.Type)
 	}
 	p.stats.add(result)
 	entries := result.Entries()
@@ -175,8 +175,8 @@ func (p *pager) rest(w client.TimeRange, page []client.Entry) (client.TimeRange,
 }
 
 func tooManyAtOnce(lines int, at int64) error {
-	return fmt.Errorf("%d lines or more have the time %s, and that is the most that one query returns: raise the "+
-		"store's max_entries_limit_per_query, or narrow the query",
+	return fmt.Errorf("%d lines or more share the timestamp %s, which is the maximum that one query returns: raise "+
+		"the store's max_entries_limit_per_query, or narrow the query",
 		lines, time.Unix(0, at).UTC().Format(time.RFC3339Nano))
 }
 

@@ -130,7 +130,7 @@ func TestPagerSaysWhatItCannotPageThrough(t *testing.T) {
 	}
 	p := &pager{client: newClient(t, f), query: client.Range{Start: time.Unix(1_699_999_999, 0), End: time.Unix(1_700_000_001, 0), Direction: client.Forward}, batch: 100}
 	err := p.run(t.Context(), func([]client.Entry) error { return nil })
-	require.ErrorContains(t, err, "10 lines or more have the time 2023-11-14T22:13:20Z")
+	require.ErrorContains(t, err, "10 lines or more share the timestamp 2023-11-14T22:13:20Z")
 	require.Less(t, f.requests, 5)
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/english"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -29,9 +30,12 @@ type partFlags struct {
 
 func (f *partFlags) register(set *flag.FlagSet) {
 	*f = partFlags{}
-	set.StringVar(&f.prefix, "part-path-prefix", "", "write each part to a file of its own whose name begins with this `PREFIX`, and take the rest where\nit was left when the same command is run again; all entries are taken, -limit does not count")
+	set.StringVar(&f.prefix, "part-path-prefix", "", "write each part to a separate file whose name begins with this "+
+		"`PREFIX`; rerun the same command\n"+
+		"to resume; all entries are fetched, and -limit is ignored")
 	set.BoolVar(&f.overwrite, "overwrite-completed-parts", false, "download parts again even if their files exist")
-	set.BoolVar(&f.merge, "merge-parts", false, "write the files in order to the standard output when all are there, and remove them")
+	set.BoolVar(&f.merge, "merge-parts", false,
+		"when all parts are downloaded, write them to standard output in order, and remove the files")
 	set.BoolVar(&f.keep, "keep-parts", false, "with -merge-parts: do not remove the files")
 }
 
@@ -40,7 +44,7 @@ func (f *partFlags) check() error {
 	case f.prefix == "" && (f.merge || f.overwrite):
 		return cli.Usagef("-merge-parts and -overwrite-completed-parts need -part-path-prefix")
 	case f.keep && !f.merge:
-		return cli.Usagef("-keep-parts is for -merge-parts: files that are not merged are kept")
+		return cli.Usagef("-keep-parts requires -merge-parts: without merging, the files are always kept")
 	}
 	return nil
 }
@@ -96,11 +100,12 @@ func (q *query) download(ctx context.Context, io *cli.IO, cl *client.Client, r c
 	}
 	show.End()
 	if !q.quiet {
-		io.Notef("%d parts with %d entries, and %d parts that were there already", fetched.Load(), entries.Load(), present.Load())
+		io.Notef("fetched %s with %s; skipped %s already downloaded", english.Plural(int(fetched.Load()), "part"),
+			english.Plural(int(entries.Load()), "entry"), english.Plural(int(present.Load()), "part"))
 	}
 	if n := incomplete.Load(); n > 0 {
-		io.Warn(fmt.Sprintf("%d of %d parts may lack lines, because the store has warned or their time has not ended; "+
-			"the same command fetches them again", n, len(list)))
+		io.Warn(fmt.Sprintf("%d of %d parts may lack lines, because the store returned a warning or their time range "+
+			"has not ended; rerun the command to fetch them again", n, len(list)))
 	}
 	if q.parts.merge {
 		for _, path := range files {

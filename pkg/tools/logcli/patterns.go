@@ -16,7 +16,7 @@ import (
 )
 
 const patternsHelp = `The argument is a search or a log query.
-Of more than 100,000 lines the store mines a sample, and a warning says so.
+Above 100,000 lines, the store uses a sample and prints a warning.
 Access logs have a pattern for each method and path.
 
   logstore patterns -since=3h 'service:web level>=error'
@@ -43,12 +43,12 @@ func patternsCommand() *cli.Command {
 	return &cli.Command{
 		Name:    "patterns",
 		Args:    "QUERY|TERM...",
-		Summary: "list the patterns of lines, with the lines and bytes of each",
+		Summary: "list log patterns, with the line count and size of each",
 		Help:    patternsHelp + connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			f.register(set)
 			f.step, f.byBytes = 0, false
-			set.Var(&f.step, "step", "`DURATION` between the counts that -json writes")
+			set.Var(&f.step, "step", "`DURATION` of each time bucket in the -json output")
 			set.BoolVar(&f.withBytes, "bytes", false, "add the columns bytes and share, as -sort=bytes does")
 			set.Func("sort", "`ORDER` of the patterns: lines (the default) or bytes", func(order string) error {
 				if f.byBytes = order == "bytes"; !f.byBytes && order != "lines" {

@@ -51,7 +51,11 @@ type outputFlags struct {
 
 func (o *outputFlags) register(set *flag.FlagSet) {
 	*o = outputFlags{}
-	set.StringVar(&o.mode, "output", modeDefault, "`MODE` of output: default, raw (only lines), jsonl (a JSON object for each line or series),\nexport (jsonl with structured metadata apart from labels: what push reads), table (metric results in columns),\ncsv (the table of a search)")
+	set.StringVar(&o.mode, "output", modeDefault, "`MODE` of output: default, raw (only lines), jsonl (a JSON object "+
+		"for each line or series),\n"+
+		"export (jsonl with structured metadata separate from labels, for logstore push), table (metric results in "+
+		"columns),\n"+
+		"csv (the table of a search)")
 	set.StringVar(&o.mode, "o", modeDefault, "short for -output: a `MODE`")
 	set.BoolFunc("json", jsonHelp, func(s string) error {
 		on, err := strconv.ParseBool(s)
@@ -63,11 +67,12 @@ func (o *outputFlags) register(set *flag.FlagSet) {
 	set.StringVar(&o.zone, "timezone", "Local", "`ZONE` of the times in the output: Local, UTC or a name such as Europe/Berlin")
 	set.StringVar(&o.zone, "z", "Local", "short for -timezone: a `ZONE`")
 	set.StringVar(&o.layout, "output-timestamp-format", "rfc3339", "`FORMAT` of the times in the default output: "+strings.Join(slices.Sorted(maps.Keys(layouts)), ", "))
-	set.BoolVar(&o.noLabels, "no-labels", false, "write no labels")
+	set.BoolVar(&o.noLabels, "no-labels", false, "do not print labels")
 	set.Func("include-label", "write only this `LABEL`; may be repeated", func(s string) error { o.include = append(o.include, s); return nil })
 	set.Func("exclude-label", "do not write this `LABEL`; may be repeated", func(s string) error { o.exclude = append(o.exclude, s); return nil })
-	set.BoolVar(&o.includeCommon, "include-common-labels", false, "write labels that all lines have in common with each line, too")
-	set.IntVar(&o.width, "labels-length", 0, "pad the labels to this number of `CHARACTERS`; 0: to the longest of a page")
+	set.BoolVar(&o.includeCommon, "include-common-labels", false, "include the labels common to all lines in each line")
+	set.IntVar(&o.width, "labels-length", 0,
+		"pad the labels to this number of `CHARACTERS`; 0: to the longest in each batch")
 	set.BoolFunc("colored-output", "colour the labels of each stream and the times of errors and warnings, and keep the colours of lines;\ndefault: on if the output is a terminal and $NO_COLOR is not set", func(s string) error {
 		on, err := strconv.ParseBool(s)
 		o.colored = strconv.FormatBool(on)
@@ -86,18 +91,19 @@ func (o *outputFlags) printer(io *cli.IO, quiet bool) (*printer, error) {
 	case modeDefault, modeRaw, modeJSONL, modeTable, modeExport:
 	case modeCSV:
 		if !o.writesTable {
-			return nil, cli.Usagef("-output=csv is for a search that ends in a table, as with | stats count() by level")
+			return nil, cli.Usagef("-output=csv requires a search that ends in a table, as with | stats " +
+				"count() by level")
 		}
 	default:
-		return nil, cli.Usagef("-output: there is no mode %q, only default, raw, jsonl, export, table and csv", o.mode)
+		return nil, cli.Usagef("-output: unknown mode %q; use default, raw, jsonl, export, table or csv", o.mode)
 	}
 	var err error
 	if p.location, err = time.LoadLocation(o.zone); err != nil {
-		return nil, cli.Usagef("-timezone: there is no zone %q", o.zone)
+		return nil, cli.Usagef("-timezone: unknown time zone %q", o.zone)
 	}
 	ok := false
 	if p.timeLayout, ok = layouts[o.layout]; !ok {
-		return nil, cli.Usagef("-output-timestamp-format: there is no format %q", o.layout)
+		return nil, cli.Usagef("-output-timestamp-format: unknown format %q", o.layout)
 	}
 	return p, nil
 }

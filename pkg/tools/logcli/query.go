@@ -42,11 +42,11 @@ const (
 func queryCommand() *cli.Command {
 	q := &query{}
 	return &cli.Command{
-		Name: "query", Args: "QUERY|WORD...", Summary: "search logs, or compute metrics of them over a time range",
+		Name: "query", Args: "QUERY|WORD...", Summary: "search logs, or compute metrics from them over a time range",
 		Help: `The argument is LogQL or a search. Plain words are literal text: they find the lines that contain all of them, also in Loki.
-So service:web finds this text, and with -search the lines of that service. Entries of a
+So service:web matches that literal text; with -search it selects that service. Entries of a
 log query are written newest first, oldest first with -forward. A metric query is written as JSON, with -output=table in columns.
-A note on the standard error says if -limit has cut the result. On a terminal the output is coloured (not with $NO_COLOR), and shown by
+A note on the standard error says if -limit has truncated the result. On a terminal the output is coloured (not with $NO_COLOR), and shown by
 $PAGER or less if it is longer than the screen.
 
   logstore query error
@@ -56,7 +56,7 @@ $PAGER or less if it is longer than the screen.
   logstore query -since=24h -limit=0 -forward -output=export '{app="web"}' | logstore push -addr=http://other:3100 -input=jsonl
   logstore query -since=6h -step=5m -output=table 'sum by (app) (rate({env="prod"}[5m]))'
 
--A, -B and -C write later and earlier lines of its stream with each match, as grep does, each line once. They are looked for up to a day
+-A, -B and -C show context lines from the same stream around each match, as grep does. Context is searched up to a day
 away, and -limit counts the matches. The default output marks a match with > and writes -- between groups.
 
   logstore query -forward -C=3 '{app="web"} |= "panic"'
@@ -65,7 +65,7 @@ After the first page (-batch), the other entries come in one export, which is re
 fetched page by page. A terminal shows the progress if the output is redirected. A time range that is too long
 for the store is fetched in parts. -parallel-duration and -parallel-max-workers fetch several parts at a time, and write them in order.
 -part-path-prefix writes each part to a file. If the download breaks, run it again: it fetches only what is missing, and
-the files named *.incomplete.part: parts with a warning of the store, or whose time had not ended.
+the files named *.incomplete.part: parts that had a warning, or whose time range had not ended.
 
   logstore query -from=2026-01-01T00:00:00Z -to=2026-01-31T00:00:00Z -output=jsonl -parallel-duration=15m -parallel-max-workers=4 \
     -part-path-prefix=/tmp/january -merge-parts '{app="web"}' > january.jsonl
@@ -88,18 +88,19 @@ func (q *query) register(set *flag.FlagSet) {
 	q.reading.register(set)
 	q.outputFlags.register(set)
 	set.IntVar(&q.limit, "limit", defaultLimit, "maximum number of `ENTRIES` to write; 0: all")
-	set.IntVar(&q.batch, "batch", defaultBatch, "`ENTRIES` to ask for at a time")
+	set.IntVar(&q.batch, "batch", defaultBatch, "number of `ENTRIES` to fetch per request")
 	q.step, q.interval, q.delay, q.part = 0, 0, 0, durationFlag(time.Hour)
 	set.Var(&q.step, "step", "`DURATION` between the points of a metric query; the store chooses if not given")
-	set.Var(&q.interval, "interval", "write one entry of a log query for each `DURATION`")
+	set.Var(&q.interval, "interval", "return at most one log entry per `DURATION`")
 	set.BoolVar(&q.forward, "forward", false, "write the oldest entries first")
 	set.BoolVar(&q.stats, "stats", false, "write the store's statistics of the query to the standard error")
 	set.BoolVar(&q.explain, "explain", false, explainHelp)
 	for _, name := range []string{"tail", "t", "follow", "f"} {
 		set.BoolVar(&q.tail, name, false, "follow new lines, as the command tail does")
 	}
-	set.Var(&q.delay, "delay-for", "with -tail: delay lines by this `DURATION`, at most 5s, to sort in late ones")
-	set.Var(&q.part, "parallel-duration", "with several workers or parts: `DURATION` of a part")
+	set.Var(&q.delay, "delay-for",
+		"with -tail: delay lines by this `DURATION`, at most 5s, so that late lines appear in order")
+	set.Var(&q.part, "parallel-duration", "`DURATION` of each part, for parallel downloads and part files")
 	set.IntVar(&q.workers, "parallel-max-workers", 1, "number of parallel `WORKERS` that fetch parts of a log query")
 	q.parts.register(set)
 	q.context.register(set)
@@ -165,7 +166,7 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, span clie
 			return errNoContext
 		}
 		if q.parts.prefix != "" {
-			return cli.Usagef("-part-path-prefix is for log queries")
+			return cli.Usagef("-part-path-prefix is only for log queries")
 		}
 		return q.metric(ctx, io, cl, r, p)
 	}
@@ -203,14 +204,14 @@ func (q *query) stages(io *cli.IO, args []string) error {
 	}
 	text := args[0]
 	if text == "-" || q.tail || q.parts.prefix != "" {
-		return cli.Usagef("with -stdin the query is an argument, and there is nothing to follow or to fetch in parts")
+		return cli.Usagef("with -stdin, pass the query as an argument, and do not use -tail or -part-path-prefix")
 	}
 	p, err := q.printer(io, true)
 	if err != nil {
 		return err
 	}
 	if p.mode == modeTable {
-		return cli.Usagef("-output=table is for metric queries")
+		return cli.Usagef("-output=table is only for metric queries")
 	}
 	p.includeCommon = true // lines are written as they arrive, before common labels can be found
 	return q.filter(io, text, q.givenLimit(), p)
@@ -223,7 +224,7 @@ func isMetric(expr syntax.Expr) bool {
 
 func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r client.Range, p *printer) error {
 	if p.mode == modeTable {
-		return cli.Usagef("-output=table is for metric queries")
+		return cli.Usagef("-output=table is only for metric queries")
 	}
 	q.listsLines = true
 	show := newProgress(io, r, q.quiet)
@@ -275,7 +276,7 @@ func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r clien
 	}
 	all.note(io, q.stats)
 	if q.limit > 0 && fetched > q.limit && !q.quiet && !q.limitIsPipe {
-		io.Notef("stopped at -limit=%d, and there are more entries; -limit=0 writes all", q.limit)
+		io.Notef("stopped at -limit=%d, and there are more entries; use -limit=0 to get all of them", q.limit)
 	}
 	return q.check(p.count > 0)
 }

@@ -61,9 +61,9 @@ level=error path=/c took=1s`
 	}{
 		{[]string{`{a="b"} | bad`}, "parse error"},
 		{[]string{`sum(rate({a="b"}[1m]))`}, "for log queries, not for metrics"},
-		{[]string{"-tail", `|= "x"`}, "nothing to follow"},
+		{[]string{"-tail", `|= "x"`}, "do not use -tail"},
 		{[]string{"-output=table", `|= "x"`}, "metric queries"},
-		{[]string{"-"}, "the query is an argument"},
+		{[]string{"-"}, "the query as an argument"},
 	} {
 		code, out, errs := runQuery(t, strings.NewReader(in), append([]string{"-stdin"}, c.args...)...)
 		require.NotZero(t, code, c.args)
@@ -153,7 +153,7 @@ func TestParts(t *testing.T) {
 	b.set(1000)
 	code, out, errs = download("-forward", "-merge-parts", "-keep-parts")
 	require.Equal(t, 0, code, errs)
-	require.Contains(t, errs, "6 parts with 360 entries, and 4 parts that were there already")
+	require.Contains(t, errs, "fetched 6 parts with 360 entries; skipped 4 parts already downloaded")
 	require.Equal(t, forward, out)
 	require.Equal(t, 6, b.set(1000))
 

@@ -93,7 +93,8 @@ func (r *reading) literalLinesOf(ctx context.Context, io *cli.IO, cl *client.Cli
 			return query, searchErr
 		}
 	case len(args) > 1:
-		return "", cli.Usagef("unexpected argument %q: a query with spaces stands in quotation marks", args[1])
+		return "", cli.Usagef("unexpected argument %q: put quotation marks around a query that contains spaces",
+			args[1])
 	case err == nil && !isLogQL(text):
 		r.subject.literal = text
 	}
@@ -138,7 +139,7 @@ func (r *reading) streamsOf(ctx context.Context, io *cli.IO, cl *client.Client, 
 	r.subject.namesAreLabels = len(searchedFields(translation.LogQL)) > 0
 
 	if len(leftOut) > 0 {
-		problem := onlyLabels + ", so it cannot test " + strings.Join(leftOut, " ")
+		problem := onlyLabels + ", so it cannot filter by " + strings.Join(leftOut, " ")
 		if len(matchers) == 0 {
 			return "", fmt.Errorf("%s: name a service or a label, as in service:web, or use logstore search", problem)
 		}
@@ -176,7 +177,7 @@ func (r *reading) noteArgument(ctx context.Context, io *cli.IO, cl *client.Clien
 			"logstore search %s", shellQuoted(text))
 	}
 	if r.subject.namesAreLabels && r.empty {
-		io.Notef("%s; logstore search also tests the fields of lines", onlyLabels)
+		io.Notef("%s; logstore search also searches the fields of lines", onlyLabels)
 	}
 
 	found := r.subject.advice

@@ -54,7 +54,7 @@ func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) 
 	describe(nearest.After, "next line", "after")
 
 	if err != nil {
-		parts = append(parts, "the store does not say whether other times have lines: "+err.Error())
+		parts = append(parts, "cannot check for lines outside the time range: "+err.Error())
 	} else if len(parts) == 1 {
 		parts[0] += ", nor at any other time"
 	}

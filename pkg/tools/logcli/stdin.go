@@ -29,7 +29,7 @@ func parseStages(text string) ([]syntax.Stage, error) {
 	}
 	log, ok := expr.(*syntax.LogQuery)
 	if !ok {
-		return nil, cli.Usagef("-stdin is for log queries, not for metrics")
+		return nil, cli.Usagef("-stdin is only for log queries, not for metrics")
 	}
 	return log.Stages, nil
 }

@@ -31,7 +31,8 @@ line once, and runs until it is interrupted.
 			q.RangeFlags.Register(set, time.Hour)
 			q.outputFlags.register(set)
 			set.IntVar(&q.limit, "limit", defaultLimit, "number of past `LINES` to show first")
-			set.Var(&q.delay, "delay-for", "delay lines by this `DURATION` of whole seconds, at most 5s, to sort in late ones")
+			set.Var(&q.delay, "delay-for",
+				"delay lines by this `DURATION` of whole seconds, at most 5s, so that late lines appear in order")
 		},
 		Run: q.over(q.do),
 	}
@@ -40,7 +41,7 @@ line once, and runs until it is interrupted.
 // follow shows a tail until it is interrupted, which is not an error, or fails.
 func (q *query) follow(ctx context.Context, io *cli.IO, cl *client.Client, r client.TailRequest, p *printer) error {
 	if p.mode == modeTable || p.mode == modeExport {
-		return cli.Usagef("-output=%s is not for tails", p.mode)
+		return cli.Usagef("-output=%s cannot be used with tail", p.mode)
 	}
 	if r.Delay > maxDelay || r.Delay < 0 || r.Delay%time.Second != 0 {
 		return cli.Usagef("-delay-for: whole seconds from 0s to 5s are allowed")

@@ -37,12 +37,13 @@ func (d *durationFlag) Set(text string) error {
 // Register adds the flags to a set. since is the default length of the time range.
 func (s *RangeFlags) Register(set *flag.FlagSet, since time.Duration) {
 	s.since = durationFlag(since)
-	set.Var(&s.since, "since", "begin so long before now, if there is no -from: a `DURATION` such as 15m, 24h or 7d")
-	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2h for two hours ago, yesterday, 14:00, now-1d/d,\n"+
+	set.Var(&s.since, "since", "start this long ago, unless -from is set: a `DURATION` such as 15m, 24h or 7d")
+	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2h for two hours ago, yesterday, 14:00, "+
+		"now-1d/d,\n"+
 		"2026-01-31, 2026-01-31T12:00:00Z, seconds to nanoseconds since 1970, or a time copied from a log;\n"+
-		"without a zone it is in this machine's")
+		"a time without a zone is local time")
 	set.StringVar(&s.to, "to", "", "end of the time range (exclusive), a `TIME` like -from; now if not given;\n"+
-		"yesterday is the end of that day here, and 2026-01-31 still its start")
+		`"yesterday" means the end of that day, but a date such as 2026-01-31 means its start`)
 }
 
 // At returns the time range of the flags.
@@ -113,7 +114,7 @@ func parseTime(text string, now time.Time, end bool) (time.Time, error) {
 		return t, nil
 	}
 	const examples = "2h (ago), yesterday, 14:00, now-1d/d, 2026-01-31, 2026-01-31T12:00:00Z or 1769860800"
-	return time.Time{}, fmt.Errorf("%q is no time such as %s", text, examples)
+	return time.Time{}, fmt.Errorf("invalid time %q: use %s", text, examples)
 }
 
 // maxQuery limits a query that is read from the standard input, in bytes.

@@ -16,7 +16,7 @@ import (
 	"logstore/pkg/tools/client"
 )
 
-const usageHelp = `The figures cover the whole cluster, and no chunk is listed or read for them. The time range
+const usageHelp = `The report covers the whole cluster, and does not list or read any chunks. The time range
 applies to services and labels, and is compared with the range before. Refused lines are those of the last 24 hours.
 
   logstore usage -since=1h
@@ -43,7 +43,7 @@ func usageCommand() *cli.Command {
 			f.span.Register(set, 24*time.Hour)
 			set.BoolVar(&f.json, "json", false, "write one JSON document instead of text")
 			set.BoolVar(&f.allTenants, "all-tenants", false,
-				"show all tenants, without services and labels; needs the scope admin")
+				"show all tenants, without services and labels; needs the admin scope")
 		},
 		Run: f.run(f.show),
 	}
@@ -69,8 +69,8 @@ func (f *usageFlags) show(ctx context.Context, io *cli.IO, cl *client.Client, _ 
 
 	var text usageText
 	if report.Restricted {
-		text.linef("Your access is restricted by labels, so stored bytes are hidden, " +
-			"and refused lines are only those of your streams.")
+		text.linef("Your access is restricted by labels, so stored bytes are hidden, and refused lines are counted " +
+			"only for your streams.")
 		text.discards(&report)
 	} else {
 		text.linef("Status: %s", report.Status.Text)
@@ -96,7 +96,7 @@ func usageTime(t time.Time) string { return t.Local().Format(time.RFC3339) }
 
 func (u *usageText) discards(report *usage.Report) {
 	if pushes := report.UnknownTenant; pushes.Pushes > 0 {
-		u.linef("Refused in the last hour without a known tenant: %s. -all-tenants names the senders.",
+		u.linef("Refused in the last hour without a known tenant: %s. Use -all-tenants to see the senders.",
 			usage.AmountText(pushes))
 	}
 	u.row()

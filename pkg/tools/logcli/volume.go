@@ -20,8 +20,8 @@ type volume struct {
 	step     durationFlag
 }
 
-const volumeHelp = `The bytes come from the index, largest first; no lines are read. Streams are summed up by the labels that the selector
-names, or by those of -targetLabels; -aggregateByLabels shows how much of the bytes each label has. A time range that is too long for the
+const volumeHelp = `The bytes come from the index, largest first; no lines are read. Streams are aggregated by the labels that the selector
+names, or by those of -targetLabels; -aggregateByLabels shows how many bytes each label has. A time range that is too long for the
 store is fetched in parts.
 
 `
@@ -51,14 +51,15 @@ func (v *volume) register(set *flag.FlagSet, steps bool) {
 	v.outputFlags.register(set)
 	set.IntVar(&v.limit, "limit", defaultLimit, "maximum number of `SERIES` to list")
 	v.targets, v.step = nil, 0
-	set.Func("targetLabels", "sum up by these `LABELS`, separated by commas; may be repeated", func(text string) error {
-		v.targets = append(v.targets, strings.Split(text, ",")...)
-		return nil
-	})
-	set.BoolVar(&v.byLabels, "aggregateByLabels", false, "sum up by names of labels instead of by streams")
+	set.Func("targetLabels", "aggregate by these `LABELS`, separated by commas; may be repeated",
+		func(text string) error {
+			v.targets = append(v.targets, strings.Split(text, ",")...)
+			return nil
+		})
+	set.BoolVar(&v.byLabels, "aggregateByLabels", false, "aggregate by label name instead of by stream")
 	if steps {
 		v.step = durationFlag(time.Hour)
-		set.Var(&v.step, "step", "`DURATION` of a step")
+		set.Var(&v.step, "step", "`DURATION` between data points")
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // ErrNoText is returned for a file that does not consist of text lines.
-var ErrNoText = errors.New("this is no text")
+var ErrNoText = errors.New("not a text file")
 
 // NoTextError is an ErrNoText with advice.
 type NoTextError struct{ Advice string }
@@ -26,14 +26,14 @@ const zipMagic = "PK\x03\x04"
 // notText are file types that are often found among logs, by their magic bytes, with advice.
 var notText = []struct{ magic, advice string }{
 	{zipMagic, "it is a ZIP archive: unpack it first"},
-	{journalMagic, "it is a journal of systemd: journalctl --file=FILE -o export | logstore push -input=log"},
+	{journalMagic, "it is a systemd journal: use journalctl --file=FILE -o export | logstore push -input=log"},
 	{"7z\xbc\xaf\x27\x1c", "it is a 7-Zip archive: unpack it first"},
-	{"ElfFile\x00", "it is an event log of Windows: save it as CSV or text first"},
-	{"LZIP\x01", "it is packed with lzip: unpack it first"},
-	{"\x5d\x00\x00", "it is packed with lzma: unpack it first"},
-	{"\x1f\x9d", "it is packed with compress: unpack it first"},
-	{"\x89LZO\x00", "it is packed with lzop: unpack it first"},
-	{"\xff\x06\x00\x00", "it is packed with Snappy: unpack it first"},
+	{"ElfFile\x00", "it is a Windows event log: save it as CSV or text first"},
+	{"LZIP\x01", "it is compressed with lzip: unpack it first"},
+	{"\x5d\x00\x00", "it is compressed with lzma: unpack it first"},
+	{"\x1f\x9d", "it is compressed with compress: unpack it first"},
+	{"\x89LZO\x00", "it is compressed with lzop: unpack it first"},
+	{"\xff\x06\x00\x00", "it is compressed with Snappy: unpack it first"},
 }
 
 // checkIsText returns an ErrNoText if the first bytes of a file are binary data.
@@ -45,7 +45,7 @@ func checkIsText(head []byte) error {
 	}
 	switch c := compressionOf(head); {
 	case c != nil:
-		return &NoTextError{"it is packed with " + c.name + ", and cannot be followed"}
+		return &NoTextError{"it is compressed with " + c.name + ", and cannot be followed"}
 	case len(head) > 262 && string(head[257:262]) == "ustar":
 		return &NoTextError{"it is an archive: tar -xf FILE, then push the directory"}
 	case isBinary(head):
@@ -75,7 +75,7 @@ func isBinary(sample []byte) bool {
 }
 
 // errPackedTail is returned if compressed data follow the lines of a text, as after cat app.log app.log.1.gz.
-var errPackedTail = errors.New("compressed data follow the text: push each file by its name")
+var errPackedTail = errors.New("compressed data follows the text: pass each file as a separate argument")
 
 // beginsPacked reports whether a line is the beginning of compressed data.
 func beginsPacked(line []byte) bool {

@@ -86,7 +86,7 @@ func readJSON(path string, into any) error {
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return cmp.Or(err, fmt.Errorf("%s is no regular file", path))
+		return cmp.Or(err, fmt.Errorf("%s is not a regular file", path))
 	}
 	return json.NewDecoder(file).Decode(into)
 }

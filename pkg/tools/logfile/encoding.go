@@ -19,7 +19,7 @@ type Encoding = encoding.Encoding
 func EncodingOf(name string) (Encoding, error) {
 	e, err := htmlindex.Get(name)
 	if err != nil || e == encoding.Replacement { // Replacement stands for encodings that cannot be decoded.
-		return nil, fmt.Errorf("there is no encoding %q: name one such as windows-1251, gbk or shift_jis", name)
+		return nil, fmt.Errorf("unknown encoding %q: use a name such as windows-1251, gbk or shift_jis", name)
 	}
 	return e, nil
 }

@@ -91,7 +91,7 @@ func (f *finder) explainIrregular(path string) error {
 	case err != nil || info.Mode()&fs.ModeSocket != 0:
 		return err
 	case !info.IsDir():
-		return fmt.Errorf("%s: it is a pipe or a device, which is read only if an argument names it", path)
+		return fmt.Errorf("%s: it is a pipe or a device, which is read only if passed as an argument", path)
 	}
 
 	target := targetOf(absolute(path))
@@ -99,7 +99,7 @@ func (f *finder) explainIrregular(path string) error {
 	if f.exclude.hasDirectory(path) || slices.ContainsFunc(f.args, covers) {
 		return nil
 	}
-	return fmt.Errorf("%s: it is a link to a directory, which is read only if an argument names it", path)
+	return fmt.Errorf("%s: it is a link to a directory, which is read only if passed as an argument", path)
 }
 
 // reportUnmatched reports the directories in which a pattern cannot match a log. filepath.Glob is silent about them.

@@ -315,7 +315,7 @@ func (f *Follower) release() {
 			f.tell(fmt.Errorf("%s was deleted or truncated before its last lines were read", t.Path), time.Minute)
 		} else if !t.isVerified() && t.Content.Size > 0 && t.Path == t.Log && isFile(t.Log) {
 			f.tell(fmt.Errorf("%s was replaced while it was not followed, and the old file may have had more lines: "+
-				"if it is rotated into a distant directory, name that directory, too", t.Path), time.Minute)
+				"if it is rotated into another directory, follow that directory too", t.Path), time.Minute)
 		}
 		return true
 	})

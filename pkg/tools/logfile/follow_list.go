@@ -96,7 +96,7 @@ func (f *Follower) list() *listing {
 		found, err := Find([]string{path}, f.cfg.Exclude, l.skip)
 		if errors.Is(err, fs.ErrNotExist) {
 			l.logs[path], l.unseen = true, append(l.unseen, path)
-			l.errors = append(l.errors, fmt.Errorf("waiting for %s, which names no file yet", path))
+			l.errors = append(l.errors, fmt.Errorf("waiting for %s, which matches no file yet", path))
 		} else if err != nil {
 			l.skip(err)
 		}
@@ -144,7 +144,7 @@ func (l *listing) add(path string, why standing) {
 }
 
 func (l *listing) skip(err error) {
-	l.errors = append(l.errors, fmt.Errorf("passed over %w", err))
+	l.errors = append(l.errors, fmt.Errorf("skipped %w", err))
 	if failed := new(fs.PathError); errors.As(err, &failed) {
 		l.unseen = append(l.unseen, filepath.Clean(failed.Path))
 	}

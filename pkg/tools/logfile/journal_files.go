@@ -67,7 +67,7 @@ func statJournalFile(path string) (*journalFile, error) {
 		return nil, fs.ErrNotExist // It is being created.
 	}
 	if binary.Read(file, binary.LittleEndian, &found.journalHeader) != nil || string(found.Magic[:]) != journalMagic {
-		return nil, fmt.Errorf("%s is damaged, or no file of the journal", path)
+		return nil, fmt.Errorf("%s is damaged, or is not a journal file", path)
 	}
 	return found, nil
 }

@@ -105,9 +105,9 @@ func (s *journalScanner) scan(ctx context.Context) (runs int) {
 		s.toldListing = time.Now()
 		advice := ""
 		if errors.Is(problems[0], syscall.EACCES) {
-			advice = "; the group systemd-journal may read the whole journal"
+			advice = "; add the user to the group systemd-journal to read the whole journal"
 		}
-		s.problem(fmt.Errorf("passed over %d of the journal's files: %w%s", len(problems), problems[0], advice))
+		s.problem(fmt.Errorf("skipped %d of the journal's files: %w%s", len(problems), problems[0], advice))
 	}
 
 	// The new files get their positions together, since the cursor no longer counts once a file has one.
@@ -285,7 +285,7 @@ func (s *journalScanner) followMerged(ctx context.Context) {
 			return s.queue(ctx, update)
 		})
 		if ctx.Err() == nil {
-			s.problem(fmt.Errorf("journalctl has ended, and is started again: %w", cmp.Or(err, io.ErrUnexpectedEOF)))
+			s.problem(fmt.Errorf("journalctl exited, restarting it: %w", cmp.Or(err, io.ErrUnexpectedEOF)))
 		}
 		_ = backoff.Sleep(ctx, backoff.Exponential(time.Second, time.Minute, failures)) // The loop sees the end of ctx.
 	}

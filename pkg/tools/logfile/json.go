@@ -13,7 +13,7 @@ import (
 )
 
 // errNoObject is returned for an incomplete or missing object.
-var errNoObject = errors.New("no JSON object")
+var errNoObject = errors.New("not a JSON object")
 
 // timeKeys are the usual names for the timestamp, in order of preference; case is ignored.
 var timeKeys = []string{

@@ -18,7 +18,7 @@ import (
 )
 
 // ErrDateOrder is returned if dates such as 03/04/2025 are ambiguous in the whole text.
-var ErrDateOrder = errors.New("the order of day and month is open")
+var ErrDateOrder = errors.New("the order of day and month is ambiguous")
 
 // Entry is a line of a log, or several of a multiline entry.
 type Entry struct {
@@ -484,7 +484,7 @@ func (r *Reader) nextOfArray() (Entry, error) {
 		if errors.Is(err, io.EOF) {
 			return Entry{}, io.EOF
 		}
-		return Entry{}, fmt.Errorf("behind line %d: %w", r.lines.number+1, err)
+		return Entry{}, fmt.Errorf("after line %d: %w", r.lines.number+1, err)
 	}
 	e, _, ok := r.object(object)
 	if !ok {

@@ -75,7 +75,7 @@ func detectCompression(in *bufio.Reader) (*compression, error) {
 		switch {
 		case isSkippable(head) && skipFrame(in):
 		case isSkippable(head) || skipped:
-			return nil, errors.New("the file is cut short or damaged: no data of zstd or lz4 follow its first frame")
+			return nil, errors.New("the file is cut short or damaged: no zstd or lz4 data follows its first frame")
 		default:
 			return nil, nil
 		}
@@ -89,7 +89,7 @@ func peekMagic(in *bufio.Reader) ([]byte, error) {
 		head, err := in.Peek(n)
 		switch {
 		case errors.Is(err, io.EOF) && bytes.ContainsFunc(head, func(c rune) bool { return c < ' ' || c > '~' }):
-			return nil, errors.New("the compressed data end within their first bytes")
+			return nil, errors.New("the compressed data is truncated within its header")
 		case errors.Is(err, io.EOF):
 			return head, nil
 		case err != nil || !beginsMagic(head):

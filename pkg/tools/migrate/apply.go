@@ -117,9 +117,10 @@ func (r *run) removeStale(ctx context.Context, indexed *indexedChunks) error {
 		}
 		err := r.replaceTable(ctx, &t, marked, indexed)
 		if errors.Is(err, errUnreadable) && !hasDeletedLines {
-			r.Notef("the new table %s keeps its replaced chunks, whose lines queries return only once: %v", t.Name, err)
+			r.Notef("the new table %s still references replaced chunks (queries will not return duplicates): %v",
+				t.Name, err)
 		} else if err != nil {
-			return fmt.Errorf("cannot take replaced chunks out of the new table %s: %w", t.Name, err)
+			return fmt.Errorf("cannot remove replaced chunks from the new table %s: %w", t.Name, err)
 		}
 	}
 	return nil

@@ -185,8 +185,9 @@ func (p *chunkPlan) refusal() error {
 		}
 	}
 	slices.Sort(list)
-	return fmt.Errorf("the new store has carried out delete requests that match lines which the old store keeps:\n%s"+
-		"Such a request may only have cleared a trial, so %w", strings.Join(list, ""), ErrUnknownPast)
+	return fmt.Errorf("the new store has processed delete requests that match lines which the old store keeps:\n"+
+		"%sSuch a request may only have been meant to clean up after a trial, so %w",
+		strings.Join(list, ""), ErrUnknownPast)
 }
 
 func (r *run) verdictOn(f *deletes.Filter) verdict {
@@ -298,7 +299,7 @@ func (p *chunkPlan) judgeExtra(ctx context.Context, source fsck.ChunkSet) error 
 		case Drop:
 			p.stale[name.ChunkRef] = w
 		case Refuse:
-			return fmt.Errorf("the old store has carried out delete request %s of tenant %s (%s), and chunk %s of the "+
+			return fmt.Errorf("the old store has processed delete request %s of tenant %s (%s), and chunk %s of the "+
 				"new store has lines that match it. An earlier run may have copied them, or they may be the new "+
 				"store's own, so %w. If they are to be deleted, send the same request to the new store",
 				newRequest.ID, newRequest.Tenant, newRequest.Query, name.Key(), ErrUnknownOrigin)

@@ -29,8 +29,8 @@ func (r *run) planState(ctx context.Context) error {
 		plan := StatePlan{Kind: h.Kind()}
 		plan.Action, plan.Reason = decideState(facts)
 		if plan.Action == Refuse && r.Write {
-			return errors.New("the delete requests cannot go along, and deleted lines could come back: the new " +
-				"configuration has no delete requests; set compactor.retention_enabled")
+			return errors.New("the delete requests cannot be migrated, so deleted lines could come back: the new " +
+				"configuration does not enable delete requests; set compactor.retention_enabled")
 		}
 		if err := r.migrateState(ctx, &plan, false); err != nil {
 			return err
@@ -85,7 +85,8 @@ func (r *run) isUsed(ctx context.Context) (bool, error) {
 		}
 		items, err := to.Items(ctx)
 		if err != nil {
-			return false, fmt.Errorf("cannot read the state of the new store: %w", err)
+			return false, fmt.Errorf("cannot read the state of the new store (delete requests, rules, "+
+				"saved queries): %w", err)
 		}
 		// Both configurations of a store that moves may still lead to one directory, whose state is the source's.
 		if len(items) > 0 && (from == nil || from.Name() != to.Name()) {
@@ -119,7 +120,7 @@ func (r *run) migrateState(ctx context.Context, plan *StatePlan, write bool) err
 	if plan.Kind != fsck.DeletesKind {
 		var err error
 		if items, err = from.Items(ctx); err != nil {
-			return fmt.Errorf("cannot copy the state of the store: %w", err)
+			return fmt.Errorf("cannot copy the state of the store (delete requests, rules, saved queries): %w", err)
 		}
 	}
 	if to == nil {
@@ -134,7 +135,7 @@ func (r *run) migrateState(ctx context.Context, plan *StatePlan, write bool) err
 		Anew:      takes && r.restored != nil, // Other snapshots may have been restored into the same place.
 	})
 	if err != nil {
-		return fmt.Errorf("cannot copy the state of the store: %w", err)
+		return fmt.Errorf("cannot copy the state of the store (delete requests, rules, saved queries): %w", err)
 	}
 	plan.Items, plan.Removed, plan.Conflicts = m.Put, m.Removed, m.Conflicts
 	return nil

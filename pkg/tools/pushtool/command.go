@@ -55,42 +55,42 @@ const (
 func Command() *cli.Command {
 	p := &pushFlags{}
 	return &cli.Command{
-		Name: "push", Args: "[FILE|DIRECTORY...]", Summary: "store the logs of files, or lines of the standard input",
-		Help: `Files keep their times: those of web servers, syslog, journald, containers, databases and logging libraries, of JSON, logfmt and tables
-are found without configuration. In a file whose entries begin with a header (a time or a level), a line without a header belongs to
-the entry before it, but a request of an access log is an entry by itself, and so is an error below an info line. Where the times end
-sentences, such as "Log started: TIME", each line that is not indented is an entry with the last such time.
+		Name: "push", Args: "[FILE|DIRECTORY...]", Summary: "send log files or standard input to the store",
+		Help: `Lines keep their timestamps. The formats of web servers, syslog, journald, containers, databases, logging libraries, JSON, logfmt and tables
+are detected automatically. In a file whose entries begin with a header (a time or a level), a line without a header belongs to
+the entry before it, but an access log line is an entry by itself, and so is an error below an info line. If timestamps appear at the
+end of lines, such as "Log started: TIME", each line that is not indented is an entry with the last such time.
 A crash is an entry by itself, but a trace stays with its warning or error.
 The lines of a table's record and of a JSON object are joined, too. In the logs of containers, in the journal, and in the saved output of
 docker compose logs and kubectl logs --timestamps, a line is an entry unless it follows at once and is a part of a trace, a crash, an
 object, or the message of a warning or an error. -first-line replaces these rules, as firstline does in Promtail.
 An entry that the store refuses for its size is sent again in parts.
 The summary names each file, and what was assumed for its times and its encoding.
-Times without a date get the day in the name of the file or of its directory, as in info.2025-03-14.log, or else that of the last change.
+Times without a date get the day in the name of the file or of its directory, as in info.2025-03-14.log, or else the file's modification date.
 
 Files may be compressed (gzip, zstd, bzip2, xz, lz4). One that is cut short or damaged ends the command with an error, after the lines before
-the damage. Binary data are refused, unless -input=raw is given. A directory is read with all below it, the oldest lines first; its binary
-files are skipped with a note. Where no label is named, the stream has the labels filename and service_name, after its file,
-or for a generic name such as nginx/error.log after its directory. Another user's link is followed only to a file that this user may read.
+the damage. Binary data are refused, unless -input=raw is given. A directory is read recursively, oldest lines first; its binary
+files are skipped with a note. Without -label, the stream has the labels filename and service_name, derived from the file name,
+or for a generic name such as nginx/error.log from its directory. Another user's link is followed only to a file that this user may read.
 
   logstore push -label app=shop /var/log/shop
 
 With -follow the command can run as a service. It finds new files, follows rotations, and keeps its positions in a file, so that a restart, a
-kill or an outage of the store neither loses nor repeats a line. It ends with 0 on SIGTERM. Files below /var/log/pods also get the labels
-namespace, pod and container. Of Docker's directory only the logs are read, with the labels container, image, compose_project and
+kill or an outage of the store neither loses nor repeats a line. It exits with 0 on SIGTERM. Files below /var/log/pods also get the labels
+namespace, pod and container. In Docker's directory only the logs are read, with the labels container, image, compose_project and
 compose_service. In a pattern, ** stands for any number of directories.
 
   logstore push -follow /var/log/nginx '/srv/**/*.log'
   logstore push -follow -host=$HOSTNAME -journal -exclude='debug*' /var/log/shop /var/lib/docker/containers
 
-Lines of the standard input get the time at which they were read, unless -input=log is given. Only those of a crash are joined,
+Lines of the standard input get the time at which they were read, unless -input=log is given. Only the lines of a crash are joined,
 unless -first-line is given:
 
   journalctl -f -o cat | logstore push -label app=journal -label host=$HOSTNAME
   unzip -p logs.zip app.log | logstore push -label app=shop -input=log
 
-With -input=jsonl each line is an object. One with "line", and as far as it has them "timestamp" (RFC 3339, or nanoseconds since 1970, as
-a string or a number), "labels" and "metadata" (objects of strings), is stored as these say. That is what query -output=export writes:
+With -input=jsonl each line is an object. An object with "line", and optionally "timestamp" (RFC 3339, or nanoseconds since 1970, as
+a string or a number), "labels" and "metadata" (objects of strings), is stored with these values. That is what query -output=export writes:
 
   logstore query -limit=0 -forward -output=export '{app="web"}' | logstore push -addr=http://other:3100 -input=jsonl
 
@@ -113,9 +113,12 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	retries.Usage = "maximum number of retries after status 429, 5xx or a failed connection; with -follow no maximum, unless this flag is given"
 	p.set = set
 	p.labels, p.metadata = map[string]string{}, map[string]string{}
-	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", cli.Pairs(p.labels))
-	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", cli.Pairs(p.metadata))
-	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, and for the standard input raw with each crash as one entry")
+	set.Func("label", "stream label as `NAME=VALUE`; may be repeated", cli.Pairs(p.labels))
+	set.Func("metadata", "structured metadata to add to each line, as `NAME=VALUE`; may be repeated",
+		cli.Pairs(p.metadata))
+	set.StringVar(&p.input, "input", inputAuto, "input `FORMAT`: log (detect timestamps), raw (store each line "+
+		"unchanged, with the current time), jsonl, or auto (log for files; raw for standard input, but with each "+
+		"crash joined into one entry)")
 	set.BoolVar(&p.join, "join", true, "join the lines of a message, a trace or a crash; with -join=false each line is an entry, and keeps its time")
 	set.Func("first-line", "`REGEXP` that matches the first line of each entry, such as '^\\d{4}-'; all other lines continue the entry before them", func(expr string) (err error) {
 		if p.firstLine = nil; expr != "" {
@@ -123,21 +126,27 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 		}
 		return err
 	})
-	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin, UTC or UTC+02:00; default is that of the machine")
-	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
+	set.StringVar(&p.zone, "timezone", "",
+		"time `ZONE` for timestamps without one, such as Europe/Berlin, UTC or UTC+02:00 (default: local time)")
+	set.StringVar(&p.dateOrder, "date-order", "",
+		"`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only if the dates are ambiguous")
 	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or shift_jis, except for lines in UTF-8; default is UTF-8 or UTF-16, and Windows-1252 for other bytes")
-	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written and rotated, and new ones, until the command is stopped")
-	set.BoolVar(&p.journal, "journal", false, "with -follow, also follow the journal of systemd, by way of journalctl")
+	set.BoolVar(&p.follow, "follow", false, "keep following the files as they grow and rotate, and pick up new files")
+	set.BoolVar(&p.journal, "journal", false, "with -follow, also follow the systemd journal, using journalctl")
 	set.Func("journal-directory", "like -journal, for the journal files in a `DIRECTORY`", func(dir string) (err error) {
 		p.journal = true
 		p.journalDirectory, err = filepath.Abs(dir)
 		return err
 	})
-	set.Func("exclude", "`PATTERN` of files to leave out: a name such as '*.gz', or with a slash the path of a file or directory; may be repeated", p.exclude.Add)
+	set.Func("exclude", "`PATTERN` of files to skip: a name such as '*.gz', or with a slash the path of a file or "+
+		"directory; may be repeated", p.exclude.Add)
 	set.StringVar(&p.host, "host", "", "`NAME` of the machine, for the label host; unlike -label it keeps the labels filename and service_name")
-	set.StringVar(&p.positions, "positions", "", "`FILE` in which -follow keeps its positions; default is one for each command in $XDG_STATE_HOME/logstore or ~/.local/state/logstore")
-	set.BoolVar(&p.restart, "restart", false, "start from the beginning, even if an earlier push of the same files was interrupted, or has followed them")
-	set.StringVar(&p.compression, "compression", client.PushSnappy, "`NAME` of the encoding: snappy (with protobuf), gzip or none (with JSON)")
+	set.StringVar(&p.positions, "positions", "", "`FILE` in which -follow keeps its positions; by default, one file "+
+		"per command line in $XDG_STATE_HOME/logstore or ~/.local/state/logstore")
+	set.BoolVar(&p.restart, "restart", false,
+		"start from the beginning, even if an earlier push of the same files was interrupted or saved its positions")
+	set.StringVar(&p.compression, "compression", client.PushSnappy,
+		"`NAME` of the request compression: snappy (with protobuf), gzip or none (with JSON)")
 	set.IntVar(&p.lines, "batch-lines", 10_000, "maximum number of `LINES` per request")
 	set.IntVar(&p.bytes, "batch-bytes", 1<<20, "maximum `BYTES` of lines per request; a single line may be longer")
 	set.DurationVar(&p.wait, "batch-wait", time.Second, "maximum time that a line waits for a full batch")
@@ -147,19 +156,19 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 func (p *pushFlags) check(fromStdin bool) error {
 	switch {
 	case !slices.Contains([]string{inputAuto, inputRaw, inputLog, inputJSONL}, p.input):
-		return cli.Usagef("-input: there is no form %q, only auto, log, raw and jsonl", p.input)
+		return cli.Usagef("-input: unknown format %q; use auto, log, raw or jsonl", p.input)
 	case !slices.Contains([]string{client.PushSnappy, client.PushGzip, client.PushPlain}, p.compression):
-		return cli.Usagef("-compression: there is no %q, only snappy, gzip and none", p.compression)
+		return cli.Usagef("-compression: unknown value %q; use snappy, gzip or none", p.compression)
 	case fromStdin && p.input != inputJSONL && len(p.labels) == 0:
 		return cli.Usagef("a stream needs a label, such as -label app=web")
 	case fromStdin && p.follow:
-		return cli.Usagef("-follow wants files; the standard input is read to its end anyway")
+		return cli.Usagef("-follow requires files; standard input is always read until it ends")
 	case p.journal && (!p.follow || p.input == inputJSONL):
-		return cli.Usagef("-journal needs -follow, and does not go with -input=jsonl")
+		return cli.Usagef("-journal needs -follow, and cannot be combined with -input=jsonl")
 	case p.firstLine != nil && (!p.join || p.input == inputJSONL):
-		return cli.Usagef("-first-line joins lines, so it does not go with -join=false or -input=jsonl")
+		return cli.Usagef("-first-line joins lines, so it cannot be combined with -join=false or -input=jsonl")
 	case p.positions != "" && !p.follow:
-		return cli.Usagef("-positions is for -follow")
+		return cli.Usagef("-positions is only for -follow")
 	case p.lines < 1 || p.bytes < 1 || p.wait <= 0:
 		return cli.Usagef("-batch-lines, -batch-bytes and -batch-wait must be above 0")
 	}
@@ -182,7 +191,7 @@ func (p *pushFlags) check(fromStdin bool) error {
 		"": logfile.OrderUnknown, "dmy": logfile.DayMonthYear, "mdy": logfile.MonthDayYear, "ymd": logfile.YearMonthDay,
 	}[strings.ToLower(p.dateOrder)]
 	if !ok {
-		return cli.Usagef("-date-order: there is no %q, only dmy, mdy and ymd", p.dateOrder)
+		return cli.Usagef("-date-order: unknown order %q; use dmy, mdy or ymd", p.dateOrder)
 	}
 	p.order = order
 	return nil

@@ -98,7 +98,7 @@ func (s *shipper) deferStreams(request []wire.PushStream, refused *client.Status
 	if time.Since(s.toldDeferral) >= time.Minute {
 		s.toldDeferral = time.Now()
 		reason, _, _ := strings.Cut(refused.Message, "\n")
-		s.io.Notef("the lines of %s wait until the store takes them, and other streams go on: %.600s",
+		s.io.Notef("holding back the lines of %s until the store accepts them; other streams continue: %.600s",
 			english.Plural(len(s.outbox.deferred), "stream"), reason)
 	}
 }

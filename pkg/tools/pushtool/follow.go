@@ -74,7 +74,7 @@ func (p *pusher) retrying(stop context.Context, once pushFunc) pushFunc {
 			switch {
 			case err == nil:
 				if try > 0 && !p.flags.quiet {
-					p.io.Notef("the store takes lines again")
+					p.io.Notef("the store is accepting lines again")
 				}
 				return nil
 			case errors.As(err, &refused) &&
@@ -230,7 +230,8 @@ func (s *shipper) load() (*positions, error) {
 	}
 	moved, failed := atomicfile.Quarantine(s.file.path)
 	if failed == nil {
-		s.io.Notef("all files are read from their beginnings, and %s is now %s: %v", s.file.path, moved, err)
+		s.io.Notef("reading all files from the beginning; the positions file %s was moved to %s: %v",
+			s.file.path, moved, err)
 	}
 	return &positions{}, failed
 }
@@ -241,7 +242,7 @@ func (s *shipper) tellProblem(err error) {
 		return // Its lines come from the journal.
 	}
 	if errors.Is(err, logfile.ErrDateOrder) {
-		err = fmt.Errorf("%w: say -date-order=dmy or -date-order=mdy", err)
+		err = fmt.Errorf("%w: use -date-order=dmy or -date-order=mdy", err)
 	}
 	s.io.Notef("%v", err)
 }

@@ -46,7 +46,10 @@ func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource,
 		return nil, errors.New("there is no standard input")
 	}
 	var err error
-	if s.files, err = logfile.Find(names, p.flags.exclude, func(err error) { p.io.Notef("passed over %v", err) }); err != nil {
+	if s.files, err = logfile.Find(names, p.flags.exclude, func(err error) {
+		p.io.Notef("skipped %v",
+			err)
+	}); err != nil {
 		return nil, err
 	}
 	if len(names) > 0 && len(s.files) == 0 {
@@ -79,7 +82,7 @@ func (s *pushSource) firstTime(f logfile.Found) (int64, error) {
 	file, r, err := logfile.OpenEntries(f.Path, s.options(f))
 	switch {
 	case !f.Named && (errors.Is(err, logfile.ErrNoText) || errors.Is(err, fs.ErrPermission)):
-		s.p.io.Notef("passed over %v", err)
+		s.p.io.Notef("skipped %v", err)
 		return -1, nil
 	case err != nil:
 		return 0, explainOpenError(f.Path, err)
@@ -96,7 +99,8 @@ func (s *pushSource) firstTime(f logfile.Found) (int64, error) {
 // explainOpenError names the flag that helps if the dates of an input are ambiguous.
 func explainOpenError(name string, err error) error {
 	if errors.Is(err, logfile.ErrDateOrder) {
-		return cli.Usagef("%s has dates such as 03/04/2025, which may be the 3rd of April or the 4th of March: say -date-order=dmy (day, month, year) or -date-order=mdy (month, day, year)", name)
+		return cli.Usagef("%s has dates such as 03/04/2025, which may be the 3rd of April or the 4th of March: use "+
+			"-date-order=dmy (day, month, year) or -date-order=mdy (month, day, year)", name)
 	}
 	return err
 }
@@ -186,7 +190,8 @@ func parseLine(text []byte) (jsonLine, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&in); err != nil {
-		return jsonLine{}, fmt.Errorf("the line is no object of line, timestamp, labels and metadata: %w", err)
+		return jsonLine{}, fmt.Errorf("the line is not a JSON object with the keys line, timestamp, labels "+
+			"and metadata: %w", err)
 	}
 	if d.More() {
 		return jsonLine{}, errors.New("there is more than one object in the line")

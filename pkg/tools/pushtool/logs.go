@@ -44,7 +44,7 @@ func (p *pusher) converter(name string, set map[string]string) *logConverter {
 // convert converts an entry to an item.
 func (c *logConverter) convert(e logfile.Entry) (pushItem, error) {
 	if c.p.flags.input == inputJSONL && !e.Object {
-		return pushItem{}, fmt.Errorf("%s:%d: the line is no JSON object", c.name, e.Line)
+		return pushItem{}, fmt.Errorf("%s:%d: the line is not a JSON object", c.name, e.Line)
 	}
 	if e.Object && !c.looked {
 		one, err := parseLine(e.Text)
@@ -114,7 +114,7 @@ func (s *pushSource) readLog(ctx context.Context, f logfile.Found) error {
 	c := s.p.converter(f.Path, s.p.labelsOf(logfile.LogName(f.Path)))
 	c.file, c.done = f.Path, s.p.state.done(f.Path)
 	if c.done > 0 && !s.flags.quiet {
-		s.p.io.Notef("%s: goes on where an earlier push was interrupted; -restart begins anew", f.Path)
+		s.p.io.Notef("%s: resuming an interrupted push; use -restart to start over", f.Path)
 	}
 	return s.read(ctx, c, r)
 }

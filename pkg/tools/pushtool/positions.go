@@ -27,7 +27,8 @@ type positionsFile struct {
 	room int
 }
 
-var errPositionsInUse = errors.New("another push -follow uses it: stop that one, or name another file with -positions")
+var errPositionsInUse = errors.New("another push -follow is using it: stop that process, or choose another " +
+	"file with -positions")
 
 func lockPositions(path string) (*positionsFile, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

@@ -291,7 +291,7 @@ func reasonOf(refused *client.StatusError) string {
 		const remedy = "; `reject_old_samples: false` in the store's `limits_config` accepts any age"
 		age := time.Since(at).Round(time.Minute)
 		if days := age.Round(time.Hour) / (24 * time.Hour); days > 1 && age.Round(time.Hour)%(24*time.Hour) == 0 {
-			return fmt.Sprintf("older than `reject_old_samples_max_age` (%d days)", days) + remedy
+			return fmt.Sprintf("older than `reject_old_samples_max_age` (%s)", english.Plural(int(days), "day")) + remedy
 		}
 		return fmt.Sprintf("older than `reject_old_samples_max_age` (%s)", age) + remedy
 	}

@@ -81,13 +81,13 @@ func (s *shipper) tellRedating(log *shippedLog, at int64) {
 	log.redated = true
 
 	written := time.Unix(0, at).In(s.flags.location)
-	advice := "check the clock and the zone of their writer"
+	advice := "check the clock and time zone of the program that wrote them"
 	if zone := likelyZone(written); zone != "" && !log.namesZones {
-		advice = "their zone is probably " + zone + " (say -timezone)"
+		advice = "their zone is probably " + zone + " (use -timezone)"
 	} else if written.Before(time.Now()) {
 		advice += ", or reject_old_samples in the store"
 	}
-	s.io.Notef("%s: the store refuses times such as %s, so these lines get the time of reading; %s",
+	s.io.Notef("%s: the store refuses times such as %s, so these lines get the current time; %s",
 		log.name, written.Format(time.RFC3339), advice)
 }
 

@@ -71,18 +71,19 @@ func describeGuesses(g *logfile.Guesses, counts bool) []string {
 	if g.Zone != nil {
 		out = append(out, "times read as "+zoneName(g.Zone))
 	}
-	add(g.AmbiguousZone != "", "their "+g.AmbiguousZone+" names several zones (say -timezone)")
+	add(g.AmbiguousZone != "", "the abbreviation "+g.AmbiguousZone+" matches several time zones (use -timezone)")
 	add(g.Order != logfile.OrderUnknown, "dates read as "+orderNames[g.Order]+" (see -date-order)")
-	add(g.Numbers, "numbers in the lines taken for times since 1970 (-input=raw takes none)")
+	add(g.Numbers, "numbers in the lines read as Unix timestamps (use -input=raw to disable this)")
 	add(g.Year, "year inferred from when the file was last written")
 	add(g.Day, "day inferred from when the file was last written")
 	add(g.DayNamed, "day taken from the file's path")
 	add(g.KeptUTF8, "lines in UTF-8 kept as they are, despite -encoding")
-	add(g.Time, "no times found, so lines have the time of reading")
+	add(g.Time, "no times found, so lines get the current time")
 	add(g.Recoded, "bytes that are not UTF-8 read as Windows-1252 (see -encoding)")
 	add(g.NoFirstLine && counts, "-first-line matched no line, so each line is an entry")
 	add(g.NoFirstLine && !counts, "-first-line has matched no line so far, and each line is an entry until it does")
-	add(counts && g.Untimed > 0, english.Plural(g.Untimed, "line")+" without a time dated like the line before")
+	add(counts && g.Untimed > 0,
+		english.Plural(g.Untimed, "line")+" without a time given the time of the previous line")
 	add(counts && g.Joined > 0, english.Plural(g.Joined, "more line")+" joined as continuations")
 	return out
 }

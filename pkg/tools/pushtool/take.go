@@ -50,7 +50,7 @@ func (s *shipper) take(e logfile.FollowedEntry) logfile.Verdict {
 	e.Time = s.timeOf(log, &e)
 	item, err := log.convert(e.Entry)
 	if err != nil {
-		s.tellProblem(fmt.Errorf("passed over %w", err))
+		s.tellProblem(fmt.Errorf("skipped %w", err))
 		return logfile.Taken
 	}
 
@@ -88,7 +88,7 @@ func (s *shipper) timeOf(log *shippedLog, e *logfile.FollowedEntry) int64 {
 	case e.Time == 0:
 		return 0
 	case e.Detached && time.Since(time.Unix(0, e.Time)).Abs() > sameMoment:
-		log.tellOnce("new lines without a time have the time of reading")
+		log.tellOnce("new lines without a time get the current time")
 		return 0
 	case log.shared:
 		return s.lanes.place(e)
