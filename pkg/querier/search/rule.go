@@ -107,13 +107,14 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 // spelled returns the first of some texts that is an expression, or else prints it.
 func spelled(expr syntax.Expr, texts ...string) string {
 	printed := expr.String()
-	for _, text := range texts {
+	short := strings.ReplaceAll(printed, vectorOf(0).String(), "vector(0)")
+	if _, ok := expr.(*syntax.BinaryExpr); ok {
+		short = short[1 : len(short)-1]
+	}
+	for _, text := range append(texts, short) {
 		if other, err := syntax.Parse(text); err == nil && other.String() == printed {
 			return text
 		}
-	}
-	if _, ok := expr.(*syntax.BinaryExpr); ok {
-		return printed[1 : len(printed)-1]
 	}
 	return printed
 }

@@ -14,6 +14,7 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -291,7 +292,8 @@ func TestGroupsOfASilentJob(t *testing.T) {
 		},
 		false: {
 			"service_name=api pod=api-0|api-1", "service_name=api host=api-7d9f8b6c5-x2k4p|api-7d9f8b6c5-m8zq7",
-			"service_name=api host=3f4e9a1bc2d7|a81c0de4f9b2", "service_name=backup job=backup-29012345|backup-29013785",
+			"service_name=api host=3f4e9a1bc2d7|a81c0de4f9b2",
+			"service_name=backup job=backup-29012345|backup-29013785",
 			"service_name=api host=ip-10-0-1-7|ip-10-0-2-9", "service_name=api instance=10.0.0.1|10.0.0.2",
 			"service_name=api filename=/log/api.log.1|/log/api.log", "service_name=api level=warn|info version=1|2",
 			"service_name=api filename=/log/2026-03-13.log|/log/2026-03-14.log",
@@ -316,13 +318,17 @@ func TestGroupsOfASilentJob(t *testing.T) {
 	}
 }
 
-func FuzzMeaningOf(f *testing.F) {
-	f.Add(`(sum by (a) (count_over_time({a="b"} | __search__=~"? c" [5m])) or vector(0)) < 3`)
-	f.Add(`time() - max_over_time({a="b"} | unwrap __timestamp__ [7d]) by (a) > 1e300 and vector(1) unless vector(2)`)
-	f.Fuzz(func(t *testing.T, text string) {
-		if m, err := MeaningOf(text, ""); err == nil {
-			_, err = syntax.Parse(m.Watched)
-			require.NoError(t, err)
+func TestAnyRuleThatIsSavedUnchangedKeepsItsExpression(t *testing.T) {
+	s := newStore(t, inMemory)
+	r := refeval.NewRandom(seed()).WithSearches()
+	for i := range 1000 {
+		text := r.MetricQuery(i%3) + []string{"", " > 3", " < 0.5", " >= 1"}[i%4]
+		expr, err := syntax.Parse(text)
+		if err != nil || syntax.RefuseFound(expr) != nil {
+			continue
 		}
-	})
+		m := meaningOf(t, text)
+		meaningOf(t, m.Watched)
+		require.Equal(t, text, s.rule(m.Form, text).Expr)
+	}
 }

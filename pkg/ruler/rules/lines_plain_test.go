@@ -54,7 +54,8 @@ func TestLinesAgainstPlain(t *testing.T) {
 				times = slices.Compact(times)
 				if quoted := got[s.Labels.String()]; quoted != "" && comparesValuesOfLines(expr) {
 					// TestLinesBeyondTheThreshold checks which of the counted lines are skipped.
-					times = slices.DeleteFunc(times, func(ts int64) bool { return !strings.Contains(quoted, fmt.Sprint(ts)) })
+					skipped := func(ts int64) bool { return !strings.Contains(quoted, fmt.Sprint(ts)) }
+					times = slices.DeleteFunc(times, skipped)
 				}
 				want[s.Labels.String()] = ""
 				for _, ts := range times[:min(limit, len(times))] {

@@ -44,7 +44,8 @@ func (st *ruleState) link(a *Alert, now time.Time, offset time.Duration) Link {
 		// A label that the alert lacks must be empty in its lines, too.
 		key := source.selected.sortedKeys()[0]
 		for _, name := range slices.Compact(slices.Sorted(slices.Values(source.labelNames()))) {
-			source.query.Stages = append(source.query.Stages, &syntax.LabelFilterStage{Filter: equals(name, key.Get(name))})
+			filter := &syntax.LabelFilterStage{Filter: equals(name, key.Get(name))}
+			source.query.Stages = append(source.query.Stages, filter)
 		}
 		link.Lines = source.query.String()
 		span += source.window
