@@ -72,9 +72,13 @@ test('LogQL has the table and the buttons of a search, and the focus stays in th
 });
 
 test('charts, histograms and sorted lists follow stages', async () => {
-  await begin(`${printer} | stats sum(pages) as n by user | sort n | limit 1`, { tab: 'chart' });
+  await begin(`${printer} | stats quantile(0.9, pages) n by user | sort n | limit 1`, { tab: 'chart' });
   await page.locator('.series').first().waitFor();
   assert.deepEqual(await page.locator('.series').allTextContents(), ['bob']);
+  await choose('Function', 'Sum');
+  assert.match(typed(), /stats sum\(pages\) as n by/);
+  await begin(`${printer} | histogram pages | fields count`);
+  await page.getByText(/buckets in the whole time range\.$/).waitFor();
   await begin(`${printer} # all jobs`);
   await choose('Sort by', 'pages');
   await page.locator('.row .cell', { hasText: '299' }).waitFor();

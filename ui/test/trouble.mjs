@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
-const { trouble } = await source('home/trouble.ts');
+const { stateOf, trouble } = await source('home/trouble.ts');
 const { untilNow } = await source('time.ts');
 
 test('ongoing trouble comes before trouble that has ended', () => {
@@ -33,4 +33,11 @@ test('a chart ends at the present, unless all of it was asked for in the future'
     [5, 15, 25].map((now) => untilNow({ start: 10, end: 20 }, now).end),
     [20, 15, 20],
   );
+});
+
+test('a pattern has ended only if its lines are overdue', () => {
+  assert.equal(stateOf([0, 50, 50, 0, 0, 0], 100), 'ended');
+  assert.equal(stateOf([0, 0, 0, 50, 50, 0], 100), 'ongoing');
+  assert.equal(stateOf([4, 0, 0, 0, 3, 0, 0, 0, 3, 0, 0, 0], 10), 'ongoing');
+  assert.equal(stateOf([1, 0, 0, 0, 0, 0], 1), undefined);
 });

@@ -14,6 +14,7 @@ import { address } from '../url';
 import { useKeptFocus } from './refresh';
 import { inScope } from './scope';
 import type { Overview } from './services';
+import { stateOf } from './trouble';
 
 interface NewLine {
   since: number;
@@ -23,6 +24,7 @@ interface NewLine {
   lines: number;
   course: number[];
   query: string;
+  state: ReturnType<typeof stateOf>;
 }
 
 // Found has the errors first and then the warnings, each group by time, since the earliest line is often the cause.
@@ -75,10 +77,11 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
         lines: r.lines,
         course: r.course.slice(Math.floor(r.course.length * nowFrom(times))),
         query: r.logql,
+        state: stateOf(r.course, r.lines),
       }));
       // Kinds that came together, and rare kinds, share a row of the answer.
       const others = rows
-        .flatMap((r) => r.also ?? [])
+        .flatMap((r) => (r.also ?? []).map((a) => ({ ...a, state: stateOf(r.course, a.lines) })))
         .filter((a) => !a.name && (a.change === 'new' || a.change === 'level'))
         .map((a) => ({
           since: instant(a.since ?? ns(times.from)),
@@ -88,6 +91,7 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
           lines: a.lines,
           course: [],
           query: a.logql,
+          state: a.state,
         }));
       found = {
         lines: [...own, ...others].sort((a, b) => rankOf(a) - rankOf(b) || a.since - b.since),
@@ -113,9 +117,14 @@ export function NewLines({ found, seen, range, other }: Props) {
   const [unfolded, setUnfolded] = useState(false);
   useKeptFocus();
   const { lines, unlisted } = found ?? noneFound;
-  const byTime = (list: NewLine[]) => list.sort((a, b) => a.since - b.since);
-  const first = byTime(lines.slice(0, mostFolded));
-  const more = byTime(lines.slice(mostFolded));
+  // Beside ongoing trouble, what has ended comes last. Otherwise the order of time tells the story best.
+  const isTrouble = (l: NewLine) => l.level in ranks;
+  const goesOn = lines.some((l) => isTrouble(l) && l.state === 'ongoing');
+  const over = (l: NewLine) => Number(goesOn && l.state === 'ended');
+  const ranked = lines.toSorted((a, b) => Number(isTrouble(b)) - Number(isTrouble(a)) || over(a) - over(b));
+  const byTime = (list: NewLine[]) => list.sort((a, b) => over(a) - over(b) || a.since - b.since);
+  const first = byTime(ranked.slice(0, mostFolded));
+  const more = byTime(ranked.slice(mostFolded));
   const since = first[0]?.since;
   const { otherFrom, otherTo } = timesOf(seen);
   const minutes = Math.round((otherTo - otherFrom) / 60e3);
@@ -153,7 +162,9 @@ export function NewLines({ found, seen, range, other }: Props) {
     <section>
       <header>
         <h2>New patterns</h2>
-        <p class="quiet">not seen in {baseline}, earliest first</p>
+        <p class="quiet">
+          not seen in {baseline}, {lines.some(over) ? 'ongoing' : 'earliest'} first
+        </p>
       </header>
       <ol class="new">
         {first.map(row)}

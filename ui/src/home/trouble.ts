@@ -36,3 +36,14 @@ export function trouble(service: Service, steps: Steps): number {
   const belowTwo = rose ? 2 - 1 / (errors.sum - errors.usual) : errorShare(service);
   return 2 * fromLeastUrgent.findLastIndex(Boolean) + belowTwo;
 }
+
+// stateOf tells whether a pattern still occurs, given its lines over time. It has ended if six lines are overdue. A rare
+// pattern, such as that of a deployment, has no state.
+export function stateOf(course: number[], lines: number): 'ongoing' | 'ended' | undefined {
+  const last = course.findLastIndex(Boolean);
+  if (lines < 10 || last < 0) return undefined;
+  // The last step may not have begun.
+  const quiet = course.length - last - 2;
+  const active = last + 1 - course.findIndex(Boolean);
+  return quiet > 1 && (quiet * lines) / active >= 6 ? 'ended' : 'ongoing';
+}

@@ -27,7 +27,7 @@ export function Controls({ asked, search, fields, run }: Props) {
   const column = chosen(columns, param('column'));
   const setFunction = (to: string) => {
     if (!search || !column) return run(withFigure(asked, to as Figure)!);
-    const text = column.text.replace(/^[\w.]+/, to);
+    const text = column.text.replace(/^[\w.]+\s*\((\s*[\d.]+\s*,\s*)?/, `${to}(`);
     const next = figure(text, column.name === column.text ? text : column.name);
     const { figures, steps } = statsOf(search);
     // The pipes that read the column follow it.

@@ -71,8 +71,8 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
     };
   });
   const position = ({ name }: Column) => columns.findIndex((column) => column.name === name);
-  // The pipe fields may have left out a group.
-  const hasLines = !isList && by.every((group) => position(group) >= 0);
+  // The pipe fields may have left out a group, or the bounds of a bucket.
+  const hasLines = histogram ? !search.pipes!.fields : !isList && by.every((group) => position(group) >= 0);
   const showLines = (row: Cell[]) => {
     const [start, end] = intervals?.[row[heads.findIndex((head) => head.isTime)]!]?.map(fromNs) ?? [];
     const range = end ? { range: { from: inAddress(start), to: inAddress(end) } } : null;
@@ -144,7 +144,7 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
         rows={rows}
         sort={isList ? undefined : { by: order?.columns[0] ?? '', down: !!order?.descending, set }}
         busy={stale}
-        bar={histogram ? (row) => Number(row[2]) / most : undefined}
+        bar={histogram && hasLines ? (row) => Number(row[2]) / most : undefined}
         pick={hasLines ? showLines : undefined}
       />
     </>
