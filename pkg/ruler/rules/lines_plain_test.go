@@ -19,7 +19,8 @@ import (
 func TestLinesAgainstPlain(t *testing.T) {
 	const limit = 4
 	annotation := fmt.Sprintf(`{{ range lines %d }}{{ .Time.UnixNano }} {{ end }}`, limit)
-	compared := 0
+	compared, usual := 0, withinSamples
+	t.Cleanup(func() { withinSamples = usual })
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 60) {
 		r := refeval.NewRandom(seed).WithSearches()
 		entries := r.Entries(40, epoch.Add(-4*time.Minute).UnixNano(), 4*time.Minute)
@@ -43,7 +44,13 @@ func TestLinesAgainstPlain(t *testing.T) {
 			if res.Failed > 0 || strings.Contains(log, errLookups.Error()) {
 				continue
 			}
-			want, got := texts{}, annotationsByLabels(res)
+			quoted := annotationsByLabels(res)
+			// Without thresholds, an alert has exactly the counted lines. With them it has some of these, and
+			// TestLinesBeyondTheThreshold checks which.
+			withinSamples = nil
+			res, log = evalOver(t, source, text, annotation)
+			withinSamples = usual
+			want := texts{}
 			for _, s := range samples {
 				var times []int64
 				for _, e := range s.Counted {
@@ -52,10 +59,10 @@ func TestLinesAgainstPlain(t *testing.T) {
 				slices.Sort(times)
 				slices.Reverse(times)
 				times = slices.Compact(times)
-				if quoted := got[s.Labels.String()]; quoted != "" && comparesValuesOfLines(expr) {
-					// TestLinesBeyondTheThreshold checks which of the counted lines are skipped.
-					skipped := func(ts int64) bool { return !strings.Contains(quoted, fmt.Sprint(ts)) }
-					times = slices.DeleteFunc(times, skipped)
+				own := strings.Fields(quoted[s.Labels.String()])
+				require.Equal(t, len(times) == 0, len(own) == 0, text)
+				for _, ts := range own {
+					require.Contains(t, fmt.Sprint(times), ts, text)
 				}
 				want[s.Labels.String()] = ""
 				for _, ts := range times[:min(limit, len(times))] {
@@ -63,7 +70,10 @@ func TestLinesAgainstPlain(t *testing.T) {
 					compared++
 				}
 			}
-			require.Equal(t, want, got, "PLAIN_SEED=%d %s\n%s", seed, text, log)
+			require.Equal(t, want, annotationsByLabels(res), "PLAIN_SEED=%d %s\n%s", seed, text, log)
+			if !comparesValuesOfLines(expr) {
+				require.Equal(t, want, quoted, text)
+			}
 		}
 	}
 	t.Log(compared, "lines compared")
