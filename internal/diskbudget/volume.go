@@ -186,7 +186,8 @@ func (v *volume) evacuate() bool {
 	v.trimming.Lock()
 	defer v.trimming.Unlock()
 	if freed := v.shrink(math.MaxInt64, lastKind); freed > 0 {
-		v.budget.logger.Warn("disk full, caches emptied", "volume", v.mount, "bytes", freed)
+		v.budget.logger.Warn("disk full, caches emptied to free space; queries may be slower until the caches refill",
+			"volume", v.mount, "bytes", freed)
 	}
 	return true
 }

@@ -76,7 +76,7 @@ func checkRedirect(req *http.Request, via []*http.Request) error {
 	case len(via) >= maxRedirects:
 		return errors.New("too many redirects")
 	case req.URL.Scheme == "http" && via[len(via)-1].URL.Scheme == "https":
-		return errors.New("it redirects from https to http, which is not followed")
+		return errors.New("the server redirects from https to http, which is not followed")
 	}
 	return nil
 }

@@ -437,7 +437,7 @@ func (a *App) Run(ctx context.Context) error {
 	a.reportStop(context.WithoutCancel(ctx))
 	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "ingest rules", "limits", "disk", "tracing"))
 	if closeErr := errors.Join(a.unlock(), a.buckets.Close()); closeErr != nil {
-		a.logger.Warn("cannot close files", "err", closeErr)
+		a.logger.Warn("cannot close files or object store connections during shutdown", "err", closeErr)
 	}
 	if err == nil {
 		a.logger.Info("logstore stopped")

@@ -89,7 +89,7 @@ func (c skipIndexingWriter) PutObject(ctx context.Context, ref model.ChunkRef, o
 		return false, err
 	}
 	if err := c.SkipIndexes().PutDescribed(ctx, ref, object, nil); err != nil {
-		c.logger.Warn("cannot store the skip index of a compacted chunk", "err", err)
+		c.logger.Warn("cannot store the skip index of a compacted chunk, so queries read the whole chunk", "err", err)
 	}
 	return written, nil
 }

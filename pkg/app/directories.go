@@ -123,6 +123,7 @@ func (a *App) relockWAL() {
 	_ = a.unlock() // The lock may be on a file that no other process can open any more.
 	a.unlock = func() error { return nil }
 	if err := a.lockWAL(); err != nil {
-		a.logger.Error("cannot lock WAL again", "err", err)
+		a.logger.Error("cannot lock WAL again after its files were removed or replaced; make sure that no other "+
+			"process uses ingester.wal.dir", "err", err)
 	}
 }

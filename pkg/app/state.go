@@ -96,7 +96,8 @@ func (a *App) askStateHome(ctx context.Context, own home.View) (views []home.Vie
 
 func (a *App) answerStateHome(ctx context.Context, peer stateView) (stateView, error) {
 	if len(peer.Stores) == 0 {
-		return stateView{}, fmt.Errorf("the state reported by member %s lists no store", peer.Member)
+		return stateView{}, fmt.Errorf("member %s did not report which object store holds its delete requests, rules "+
+			"or saved queries", peer.Member)
 	}
 	for _, h := range a.state.Homes() {
 		if h.Kind() != peer.Kind {

@@ -59,7 +59,8 @@ func (m *Memcached) update(ctx context.Context) {
 	addrs, err := m.cfg.lookUp(ctx)
 	if err != nil && ctx.Err() == nil && err.Error() != m.wrong {
 		m.wrong = err.Error()
-		m.guard.logger.Warn("cannot resolve cache servers", "cache", m.name, slog.Any("err", err))
+		m.guard.logger.Warn("cannot resolve cache servers; check the memcached addresses and DNS",
+			"cache", m.name, slog.Any("err", err))
 	}
 	if err == nil {
 		m.wrong = ""

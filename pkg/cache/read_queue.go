@@ -26,7 +26,7 @@ const (
 )
 
 // errSlow is the error of a server that responds, but no sooner than the bucket would.
-var errSlow = fmt.Errorf("responses take longer than %s", promptRead)
+var errSlow = fmt.Errorf("the cache server is too slow: responses take longer than %s", promptRead)
 
 // transferTime returns how long values of so many bytes may take on the network.
 func transferTime(bytes int) time.Duration { return time.Duration(bytes) * time.Second / slowestLink }

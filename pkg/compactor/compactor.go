@@ -190,7 +190,8 @@ func (c *Compactor) Run(ctx context.Context) error {
 			defer cancel()
 			if c.deps.Alone != nil && c.deps.Alone() {
 				if err := c.leave(last); err != nil {
-					c.deps.Logger.Warn("superseded index files not removed, Loki would read them, too", "err", err)
+					c.deps.Logger.Warn("cannot remove index files that compaction has replaced; Loki would still "+
+						"read them if started on this bucket", "err", err)
 				}
 			}
 			c.foldLast(last)
@@ -263,7 +264,8 @@ func (c *Compactor) foldLast(ctx context.Context) {
 		return
 	}
 	if err := c.lockAndMergeEvents(ctx, 2); err != nil {
-		c.deps.Logger.Warn("delete requests not merged, retrying at the next start", "err", err)
+		c.deps.Logger.Warn("cannot merge recent changes into the delete request table, retrying at the next start",
+			"err", err)
 	}
 }
 

@@ -54,7 +54,7 @@ func (p *plan) findSwept(ctx context.Context, chunks Chunks) error {
 		if errors.Is(err, objstore.ErrNotFound) {
 			p.swept[string(key)] = true
 		} else if err != nil && !objstore.IsUnreadable(err) {
-			return fmt.Errorf("cannot look for chunk %s: %w", key, err)
+			return fmt.Errorf("cannot check whether chunk %s exists: %w", key, err)
 		}
 		return nil
 	})

@@ -131,7 +131,7 @@ func readManifests(ctx context.Context, b objstore.Bucket, tables ...string) (ma
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot list the compactor's manifests: %w", err)
+		return nil, fmt.Errorf("cannot list the compactor's records of replaced index files: %w", err)
 	}
 	var out manifests
 	for _, key := range keys {
@@ -147,11 +147,13 @@ func readManifests(ctx context.Context, b objstore.Bucket, tables ...string) (ma
 			if err = json.Unmarshal(body, m); err != nil {
 				err = fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 			} else if m.Table == "" || m.Created == 0 {
-				err = fmt.Errorf("%w: the table or the time is missing", objstore.ErrDamaged)
+				err = fmt.Errorf("%w: the record of replaced index files lacks its table name or time",
+					objstore.ErrDamaged)
 			}
 		}
 		if err != nil {
-			m = unreadManifest(key, fmt.Errorf("cannot read manifest %s: %w", key, err))
+			m = unreadManifest(key, fmt.Errorf("cannot read %s, the compactor's record of replaced index files: %w",
+				key, err))
 		}
 		out = append(out, m)
 	}
@@ -197,10 +199,10 @@ func (m *manifest) name(stamp int64) {
 func (m *manifest) write(ctx context.Context, b objstore.Bucket) error {
 	body, err := json.Marshal(m)
 	if err != nil {
-		return fmt.Errorf("cannot write a manifest: %w", err)
+		return fmt.Errorf("cannot encode the compactor's record of replaced index files: %w", err)
 	}
 	if err := b.Put(ctx, m.key, body); err != nil {
-		return fmt.Errorf("cannot write manifest %s: %w", m.key, err)
+		return fmt.Errorf("cannot write %s, the compactor's record of replaced index files: %w", m.key, err)
 	}
 	return objstore.Sync(ctx, b)
 }

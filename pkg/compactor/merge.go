@@ -74,7 +74,7 @@ func (m *merger) run(ctx context.Context, task *MergeTask) (MergeResult, error) 
 		}
 	}
 	if len(m.series) != len(task.Streams) || len(m.series) != len(task.Series) {
-		return m.result, errors.New("the task does not have a valid ID for each of its streams")
+		return m.result, errors.New("the chunk merge task does not have a valid ID for each of its streams")
 	}
 	err := m.each(ctx, len(task.Streams), func(ctx context.Context, i int) error {
 		return m.unread.postpone(m.mergeStream(ctx, i, task.Streams[i]))
@@ -119,7 +119,8 @@ func (m *merger) mergeStream(ctx context.Context, stream int, keys []string) err
 		object, err := m.deps.chunks.StatChunk(ctx, name)
 		if errors.Is(err, objstore.ErrNotFound) {
 			m.deps.metrics.badChunks.Inc()
-			m.deps.logger.Error("indexed chunk missing in the bucket", "table", m.table, "chunk", key)
+			m.deps.logger.Error("indexed chunk missing in the bucket, so it is not merged; run logstore check",
+				"table", m.table, "chunk", key)
 			continue
 		}
 		if m.leavesOut(err) {

@@ -35,7 +35,8 @@ func (c *Compactor) mergeBetweenPasses(ctx context.Context) {
 	}
 	err := c.lockAndMergeEvents(ctx, 1)
 	if err := errors.Join(err, c.lock.ReleaseShared(ctx)); err != nil {
-		c.deps.Logger.Warn("delete requests not merged, retrying in the next pass", "err", err)
+		c.deps.Logger.Warn("cannot merge recent changes into the delete request table, retrying in the next pass",
+			"err", err)
 	}
 }
 

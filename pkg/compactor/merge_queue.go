@@ -146,11 +146,12 @@ func (q *mergeQueue) delegate(ctx context.Context, helper MergeHelper, job *merg
 	}
 	// The helper does not know the notices of this pass.
 	if slices.ContainsFunc(done, func(r replacement) bool { return q.writer.isKeyTaken(r.name.ChunkRef) }) {
-		err = errors.New("a new chunk has the key of one that is being removed")
+		err = errors.New("cannot use a merged chunk: it has the same object key as a chunk that is being deleted")
 	}
 	for _, key := range result.Marks {
 		if o, _ := marks.Parse(q.o.bucket, key); o.Kind != marks.New {
-			err = fmt.Errorf("%q is not a valid key for the marks of new chunks", key)
+			err = fmt.Errorf("a chunk merge task returned %q, which is not a valid object key for a list "+
+				"of new chunks", key)
 		}
 	}
 	if err != nil {
@@ -168,7 +169,8 @@ func (j *mergeJob) replacements(result *MergeResult) (done []replacement, _ erro
 	for _, m := range result.Chunks {
 		name, err := schema.ParseChunkKey(m.Key)
 		if err != nil || m.Stream < 0 || m.Stream >= len(j.ids) || name.Tenant != j.ids[m.Stream].tenant {
-			return done, fmt.Errorf("the new chunk %q belongs to no stream of its task", m.Key)
+			return done, fmt.Errorf("a chunk merge task returned the chunk %q, which belongs to none of the "+
+				"streams being merged", m.Key)
 		}
 		name.KB, name.Entries, name.Sized = m.KB, m.Entries, m.Entries > 0
 		done = append(done, replacement{plan: j.plans[m.Stream], id: j.ids[m.Stream], name: name, sources: m.Sources})

@@ -113,7 +113,7 @@ func (w *chunkWriter) writeMarked(
 func withdrawMarks(ctx context.Context, b objstore.Bucket, keys []string) error {
 	return objstore.EachKey(ctx, keys, func(ctx context.Context, key string) error {
 		if err := b.Delete(ctx, key); err != nil {
-			return fmt.Errorf("cannot remove the deletion marks of published chunks: %w", err)
+			return fmt.Errorf("cannot cancel the scheduled cleanup of new chunks that are now indexed: %w", err)
 		}
 		return nil
 	})

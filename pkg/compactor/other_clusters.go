@@ -68,7 +68,8 @@ func (c *clusterClaims) exchange(ctx context.Context, own retention.Policy, now 
 			return otherClaims{err: err}
 		}
 		if err != nil && ctx.Err() == nil {
-			c.logger.Warn("retention not published, so other clusters on this bucket would ignore it", "err", err)
+			c.logger.Warn("cannot write this cluster's retention settings to the bucket, so other clusters that "+
+				"share it would ignore them", "err", err)
 		}
 		for _, claim := range found {
 			same := func(o *retention.Claim) bool { return o.Key == claim.Key && o.Policy.Equal(claim.Policy) }
@@ -109,7 +110,8 @@ func (c *clusterClaims) noteConflicts(others []*retention.Claim, own retention.P
 func (c *clusterClaims) resign(ctx context.Context) {
 	for _, claims := range c.claims {
 		if err := claims.Resign(ctx); err != nil && ctx.Err() == nil {
-			c.logger.Warn("cannot remove the retention of this cluster's former name, retrying", "err", err)
+			c.logger.Warn("cannot remove the retention settings stored in the bucket under this cluster's "+
+				"former name, retrying", "err", err)
 		}
 	}
 	c.conflicts = nil

@@ -115,7 +115,7 @@ func (r *retentionState) freeRoom(ctx context.Context, term *leader.Term, others
 		freed, err = r.room.freeByAge(ctx, v)
 	}
 	if err != nil {
-		r.logger.Error("cannot free disk space", "err", err)
+		r.logger.Error("cannot free disk space by deleting old logs", "err", err)
 	}
 	return freed
 }

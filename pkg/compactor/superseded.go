@@ -86,7 +86,7 @@ func (s *supersededFiles) apply(
 	}
 	if remove {
 		if err := b.Delete(ctx, m.key); err != nil {
-			return false, fmt.Errorf("cannot remove a manifest: %w", err)
+			return false, fmt.Errorf("cannot remove the compactor's record of replaced index files: %w", err)
 		}
 		return true, nil
 	}

@@ -199,7 +199,7 @@ func (u *undo) finish(ctx context.Context) error {
 			continue
 		}
 		if err := u.withdraw(ctx, r); err != nil {
-			errs = append(errs, fmt.Errorf("cannot withdraw the deletion marks of restored chunks: %w", err))
+			errs = append(errs, fmt.Errorf("cannot cancel the scheduled deletion of restored chunks: %w", err))
 			continue
 		}
 		restored += r.chunks

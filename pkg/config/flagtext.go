@@ -48,7 +48,8 @@ func parseFlagDefs(text string) ([]flagDef, error) {
 				flagPrefix = words[3]
 			}
 			if len(blocks[words[1]]) == 0 {
-				return nil, fmt.Errorf("line %d: no block %s", number+1, words[1])
+				return nil, fmt.Errorf("line %d of the built-in flag help names an unknown configuration block %s",
+					number+1, words[1])
 			}
 			for _, def := range blocks[words[1]] {
 				def.key, def.group = words[2]+def.key, group
@@ -59,7 +60,8 @@ func parseFlagDefs(text string) ([]flagDef, error) {
 				defs = append(defs, def)
 			}
 		case len(words) < 3:
-			return nil, fmt.Errorf("line %d needs a key, a flag and a help", number+1)
+			return nil, fmt.Errorf("line %d of the built-in flag help needs a key, a flag name and a help text",
+				number+1)
 		default:
 			def := flagDef{key: words[0], flags: strings.Split(words[1], ","), help: strings.Join(words[2:], " "), group: group}
 			if block != "" {

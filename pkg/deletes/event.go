@@ -62,7 +62,7 @@ func readEvents(ctx context.Context, b objstore.Bucket, known map[string]*event,
 func parseEvent(key string, body []byte) (*event, error) {
 	e := &event{cancel: strings.HasPrefix(key, cancelPrefix)}
 	if err := json.Unmarshal(body, e); err != nil || e.key() != key {
-		return nil, fmt.Errorf("%w: object %s is not a delete request event", ErrTable, key)
+		return nil, fmt.Errorf("%w: object %s is not a valid record of a change to a delete request", ErrTable, key)
 	}
 	return e, nil
 }

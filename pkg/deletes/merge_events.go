@@ -113,7 +113,8 @@ func (p *place) restoreTable(ctx context.Context, checkHeld func() error) error 
 func (p *place) removeEvents(ctx context.Context) error {
 	for _, key := range slices.Sorted(maps.Keys(p.events)) {
 		if err := p.bucket.Delete(ctx, key); err != nil {
-			return fmt.Errorf("cannot remove a delete request's event: %w", err)
+			return fmt.Errorf("cannot remove a change record that is already merged into the delete request table: %w",
+				err)
 		}
 		delete(p.events, key)
 		if err := pointEventsMerged.Hit(); err != nil {

@@ -133,7 +133,7 @@ func parseName(name string) (tenant, id string, number int, err error) {
 	fields := strings.Split(name, ":")
 	if len(fields) == 3 {
 		if number, err = strconv.Atoi(fields[2]); err != nil || number < 0 {
-			return "", "", 0, fmt.Errorf("%w: %q has no number", ErrTable, name)
+			return "", "", 0, fmt.Errorf("%w: the row %q has no sequence number", ErrTable, name)
 		}
 		fields = fields[:2]
 	}

@@ -86,7 +86,8 @@ func hashSet(hashes []byte) map[uint64]struct{} {
 // ready initializes the fields that are not stored.
 func (r *rewrite) ready(levels levelRules) error {
 	if len(r.Parts) == 0 || len(r.Chunks)%8 != 0 || len(r.Emptied)%8 != 0 {
-		return fmt.Errorf("%w: object %s is not a valid list of a request's chunks", ErrTable, r.key)
+		return fmt.Errorf("%w: object %s is not a valid list of the chunks rewritten for a delete request",
+			ErrTable, r.key)
 	}
 	r.chunks = hashSet(r.Chunks)
 	r.emptied = hashSet(r.Emptied)
@@ -120,7 +121,7 @@ func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, 
 	}
 	body, err := json.Marshal(r)
 	if err != nil {
-		return fmt.Errorf("cannot record which chunks were replaced: %w", err)
+		return fmt.Errorf("cannot record which chunks were replaced for a delete request: %w", err)
 	}
 	release, err := s.turn(ctx)
 	if err != nil {
@@ -128,7 +129,7 @@ func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, 
 	}
 	defer release()
 	if err := s.putSynced(ctx, r.key, body); err != nil {
-		return fmt.Errorf("cannot record which chunks were replaced: %w", err)
+		return fmt.Errorf("cannot record which chunks were replaced for a delete request: %w", err)
 	}
 	s.replaced[r.key] = r
 	s.rebuildViews()
@@ -181,7 +182,7 @@ func (s *Store) Forget(ctx context.Context, before time.Time) error {
 			continue
 		}
 		if err := s.bucket.Delete(ctx, key); err != nil {
-			return fmt.Errorf("cannot remove the record of replaced chunks: %w", err)
+			return fmt.Errorf("cannot remove the record of chunks replaced for a delete request: %w", err)
 		}
 		delete(s.replaced, key)
 		changed = true
@@ -213,7 +214,8 @@ func (s *Store) WasLost(ref model.ChunkRef) bool {
 func (p *place) parseRewrite(key string, body []byte) (*rewrite, error) {
 	r := &rewrite{key: key}
 	if err := json.Unmarshal(body, r); err != nil || !strings.HasPrefix(key, replacedPrefix+r.Tenant+"/") {
-		return nil, fmt.Errorf("%w: object %s is not a valid list of a request's chunks", ErrTable, key)
+		return nil, fmt.Errorf("%w: object %s is not a valid list of the chunks rewritten for a delete request",
+			ErrTable, key)
 	}
 	return r, r.ready(p.levels)
 }

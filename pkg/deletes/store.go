@@ -36,9 +36,12 @@ var (
 )
 
 var (
-	pointAdded        = failpoint.New("deletes/added", "a new delete request is in the bucket, its client has no answer yet")
-	pointTable        = failpoint.New("deletes/table", "the table of delete requests was written, the events that it took up are still there")
-	pointEventsMerged = failpoint.New("deletes/folded", "some of the events that the table took up are removed")
+	pointAdded = failpoint.New("deletes/added",
+		"a delete request is stored, but not yet confirmed to the client")
+	pointTable = failpoint.New("deletes/table",
+		"the delete request table is written, but the merged change records are not yet removed")
+	pointEventsMerged = failpoint.New("deletes/folded",
+		"only some change records merged into the delete request table are removed")
 )
 
 // Config holds the settings of compactor.delete_*.
@@ -509,7 +512,8 @@ func (s *Store) KnownFilters(tenant string) Filters {
 func (s *Store) compileLocked(name string, p Part) *Filter {
 	f, err := s.compiled.get(name, p, s.levelsOf)
 	if err != nil {
-		s.logger.Error("cannot apply delete request", "tenant", p.Tenant, "request", name, "err", err)
+		s.logger.Error("cannot apply delete request, because its query cannot be compiled",
+			"tenant", p.Tenant, "request", name, "err", err)
 	}
 	return f
 }

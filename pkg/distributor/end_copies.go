@@ -53,7 +53,7 @@ func (h *hintStore) dropAll(ctx context.Context) error {
 		h.giveUp(ctx, segment, g)
 	}
 	if err := h.truncate(); err != nil {
-		return fmt.Errorf("cannot remove hints: %w", err)
+		return fmt.Errorf("cannot remove hinted handoff files: %w", err)
 	}
 	return nil
 }

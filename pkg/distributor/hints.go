@@ -104,7 +104,8 @@ func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error)
 		segment, _ := reader.Position()
 		rec, err := readHint(reader.Record())
 		if err != nil {
-			deps.Log.Error("hint skipped, its streams stay under-replicated until they are flushed", "err", err)
+			deps.Log.Error("unreadable hinted handoff record skipped, its streams stay under-replicated until "+
+				"they are flushed", "err", err)
 			continue
 		}
 		rec.at = rec.at.Add(time.Millisecond) // it was rounded down
@@ -112,7 +113,8 @@ func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error)
 		h.segments[segment][rec.key()].inherited = true
 	}
 	if err := reader.Err(); err != nil {
-		deps.Log.Error("cannot read all hints, some streams stay under-replicated until they are flushed", "err", err)
+		deps.Log.Error("cannot read all hinted handoff records, some streams stay under-replicated until "+
+			"they are flushed", "err", err)
 	}
 	if n := h.count.Load(); n > 0 {
 		deps.Log.Info("replaying hints of under-replicated streams", "streams", n)
@@ -133,7 +135,7 @@ func (h *hintStore) add(rec *hintRecord, message []byte, streams int) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if err != nil && !h.failing {
-		h.logger.Error("cannot write hints, under-replicated streams will not be repaired", "err", err)
+		h.logger.Error("cannot write hinted handoff records, under-replicated streams will not be repaired", "err", err)
 	}
 	h.failing = err != nil
 	return err == nil
@@ -220,7 +222,7 @@ func (h *hintStore) run(ctx context.Context) error {
 		select {
 		case <-replay.C:
 			if err := h.replay(ctx); err != nil {
-				h.logger.Warn("cannot replay hints, retrying", "err", err)
+				h.logger.Warn("cannot deliver the pushes saved for unreachable members (hints), retrying", "err", err)
 			}
 		case <-trim.C:
 			h.trim(ctx)
@@ -265,7 +267,7 @@ func (h *hintStore) trim(ctx context.Context) {
 		}
 	}
 	if err := h.truncate(); err != nil {
-		h.logger.Warn("cannot truncate hints", "err", err)
+		h.logger.Warn("cannot truncate the hinted handoff log, so old records keep using disk space", "err", err)
 	}
 }
 

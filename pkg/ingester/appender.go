@@ -95,7 +95,8 @@ func (a *appender) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 		entries++
 	}
 	if err := it.Err(); err != nil {
-		a.log.Error("cannot read checkpoint to its end", "stream", p.stream.labels.String(), "err", err)
+		a.log.Error("cannot read checkpoint to its end, so the remaining lines of this WAL checkpoint "+
+			"are not recovered", "stream", p.stream.labels.String(), "err", err)
 		a.metrics.lostBatches.Inc()
 	}
 	return entries

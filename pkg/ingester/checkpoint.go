@@ -90,7 +90,7 @@ func (t *walTruncator) logBlocks(p *memChunk, seqs seqSet, c *chunk.Chunk) (uint
 	c.Tenant, c.Labels, c.Fingerprint = s.tenant.name, s.labels, schema.Fingerprint(s.labels)
 	object, _, err := chunk.Marshal(c, chunk.Options{Encoding: t.cfg.Encoding, BlockSize: t.cfg.BlockSize})
 	if err != nil {
-		return 0, fmt.Errorf("cannot write a part of %s: %w", s.labels, err)
+		return 0, fmt.Errorf("cannot write a WAL checkpoint for stream %s: %w", s.labels, err)
 	}
 	record := appendCheckpoint(make([]byte, 0, len(object)+512), definition{id: p.id, tenant: s.tenant.name, labels: s.labels}, seqs)
 	return t.logs.logCheckpoint(append(record, object...))

@@ -131,7 +131,8 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("wal.disk_full_threshold must be from 0 to 1, and the spare bytes not negative: %g, %d", c.DiskFull, c.DiskSpare))
 		}
 		if c.WALSegmentSize < 4096 || c.WALSize < 2*c.WALSegmentSize {
-			errs = append(errs, fmt.Errorf("the WAL must hold at least two segments of at least 4096 bytes: %d, %d",
+			errs = append(errs, fmt.Errorf("the WAL must hold at least two segments of at least 4096 bytes, but its "+
+				"size is %d and the segment size is %d",
 				c.WALSize, c.WALSegmentSize))
 		}
 	}

@@ -80,7 +80,7 @@ func (l *entryList) add(from, to int) error {
 		batches = rest
 	}
 	if len(l.entries) == 0 {
-		return fmt.Errorf("%w: a fragment has no entries", errRecord)
+		return fmt.Errorf("%w: a batch of lines spilled to disk has no entries", errRecord)
 	}
 	return nil
 }

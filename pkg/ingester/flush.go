@@ -34,10 +34,11 @@ import (
 
 // The critical points for a crash during a flush.
 var (
-	pointSealed  = failpoint.New("ingester/sealed", "a chunk is closed and encoded, nothing of it is in the bucket")
-	pointStored  = failpoint.New("ingester/stored", "a chunk's object is in the bucket, its index rows are not written")
-	pointIndexed = failpoint.New("ingester/indexed", "a chunk's index rows are on the disk, the log does not know that it is flushed")
-	pointMarked  = failpoint.New("ingester/marked", "the log knows that a chunk is flushed, its lines are still in memory")
+	pointSealed  = failpoint.New("ingester/sealed", "a chunk is encoded, but not yet uploaded")
+	pointStored  = failpoint.New("ingester/stored", "a chunk is uploaded, but not yet indexed")
+	pointIndexed = failpoint.New("ingester/indexed",
+		"a chunk is indexed on disk, but not yet recorded as flushed in the WAL")
+	pointMarked = failpoint.New("ingester/marked", "a chunk is recorded as flushed in the WAL, but is still in memory")
 )
 
 // flushReason is the reason why a chunk was closed, with the label values of Loki's metrics.

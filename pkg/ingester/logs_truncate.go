@@ -48,7 +48,7 @@ func (l *logs) truncateBefore(data, parts uint64) {
 func (l *logs) truncateOne(w *wal.Log, before uint64) int {
 	removed, err := w.TruncateBefore(before)
 	if err != nil {
-		l.log.Error("cannot truncate WAL", "err", err)
+		l.log.Error("cannot truncate WAL, so old segments keep using disk space", "err", err)
 	}
 	return removed
 }

@@ -39,7 +39,8 @@ func (l *logs) noticeLostSegments() bool {
 		l.onLost()
 	}
 	if err := l.bar.restore(); err != nil {
-		l.log.Warn("cannot mark the WAL as incompatible with earlier releases", "dir", l.cfg.WALDir, "err", err)
+		l.log.Warn("cannot mark the WAL as incompatible with earlier releases; flush this member before any downgrade",
+			"dir", l.cfg.WALDir, "err", err)
 	}
 	l.identity.Reopen()
 	return true

@@ -147,7 +147,8 @@ func (r *replayer) finish(begin time.Time) {
 	r.metrics.replaySeconds.Set(took.Seconds())
 	r.metrics.recoveredEntries.Add(float64(r.progress.entries.Load()))
 	if r.lost > 0 {
-		r.log.Error("WAL corrupt, batches of unknown streams lost", "batches", r.lost)
+		r.log.Error("WAL corrupt, batches of unknown streams lost: their lines cannot be replayed without "+
+			"the stream labels", "batches", r.lost)
 		r.metrics.lostBatches.Add(float64(r.lost))
 	}
 	if r.progress.total.Load() > 0 {

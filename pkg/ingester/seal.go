@@ -62,7 +62,8 @@ func (sl *sealer) seal(j sealJob) {
 	j.p.rawBytes -= j.raw.Bytes()
 	if err != nil {
 		// The block stays uncompressed, and is compressed again when the chunk is stored.
-		sl.log.Error("cannot compress block", "stream", s.labels.String(), "err", err)
+		sl.log.Error("cannot compress block; it stays uncompressed in memory until its chunk is flushed",
+			"stream", s.labels.String(), "err", err)
 	} else {
 		j.p.b.Replace(j.index, sealed)
 		j.p.keepDescriptionLocked(j.index, description)

@@ -95,7 +95,7 @@ func findFrames(compressed []byte, fragments []*fragment) error {
 			covered += frames[n].Size
 		}
 		if n == 0 {
-			return fmt.Errorf("%w: a fragment has no frame", errRecord)
+			return fmt.Errorf("%w: a batch of lines spilled to disk is missing from its page", errRecord)
 		}
 		f.from, f.to, f.skip = uint32(frames[0].From), uint32(frames[n-1].To), uint32(skip)
 		skip = end
@@ -115,15 +115,16 @@ const maxFrame = 64 << 10
 func (r *fragmentReader) read(f *fragment) ([]byte, error) {
 	frames, err := r.readFrames(f)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read a page: %w", err)
+		return nil, fmt.Errorf("lines spilled to disk: cannot read a page: %w", err)
 	}
 	end := int(f.skip + f.size)
 	r.data, err = compress.AppendSnappyFrames(r.data[:0], frames, end+maxFrame)
 	if err == nil && len(r.data) < end {
-		err = fmt.Errorf("frames have %d bytes, expected %d", len(r.data), end)
+		err = fmt.Errorf("lines spilled to disk take %d bytes, expected %d", len(r.data), end)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read a page: %w at offset %d: %w", errRecord, f.section.offset+int64(f.from), err)
+		return nil, fmt.Errorf("lines spilled to disk: cannot read a page: %w at offset %d: %w",
+			errRecord, f.section.offset+int64(f.from), err)
 	}
 	return r.data[f.skip:end], nil
 }

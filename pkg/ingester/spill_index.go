@@ -52,7 +52,8 @@ func (sp *spiller) indexPage(place pagePlace, compressed, data []byte, fragments
 			size += int(fragments[n].size)
 		}
 		if size > len(data) {
-			return cmp.Or(group.Wait(), fmt.Errorf("%w: the page is shorter than its fragments", errRecord))
+			return cmp.Or(group.Wait(), fmt.Errorf("%w: a page of lines spilled to disk is shorter than expected",
+				errRecord))
 		}
 		part, members := data[:size], fragments[:n]
 		group.Go(func() error { return sp.indexSection(place, part, members) })

@@ -193,7 +193,8 @@ func (t *outgoingTransfer) send(ctx context.Context, call *transferCall) bool {
 // failed handles the error of a chunk, or of a call that begins with the chunk.
 func (t *outgoingTransfer) failed(tenant, stream string, err error) {
 	t.firstFailure.Do(func() {
-		t.flusher.log.Warn("cannot transfer chunk to peer", "tenant", tenant, "stream", stream, "err", err)
+		t.flusher.log.Warn("cannot transfer chunk to peer during shutdown",
+			"tenant", tenant, "stream", stream, "err", err)
 	})
 	if errors.Is(err, writeapi.ErrNoMember) {
 		t.cancel()

@@ -74,10 +74,12 @@ func (l *Loader) apply(text []byte) error {
 	l.set.Store(set)
 	l.log.Info("ingest rules loaded", "file", l.source.File, "rules", len(set.rules))
 	for _, warning := range set.Warnings {
-		l.log.Warn("ingest rule may mask nothing", "warning", warning)
+		l.log.Warn("ingest rule may mask nothing, so sensitive text could be stored; check the rule",
+			"warning", warning)
 	}
 	for _, caution := range set.Cautions {
-		l.log.Warn("ingest rule searches more than one field", "warning", caution)
+		l.log.Warn("ingest rule searches more than one field, so it may drop more lines than intended; check "+
+			"its match expression", "warning", caution)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func Absent(ctx context.Context, b Bucket, keys []string) ([]string, error) {
 		if errors.Is(err, ErrNotFound) {
 			gone.Store(key, true)
 		} else if err != nil {
-			return fmt.Errorf("cannot look for an object: %w", err)
+			return fmt.Errorf("cannot check whether an object exists in the object store: %w", err)
 		}
 		return nil
 	})

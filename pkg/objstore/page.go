@@ -90,7 +90,7 @@ type pagedBucket struct{ Bucket }
 // firstDirs is the size of that page.
 const firstDirs = 1000
 
-var errPageFull = errors.New("the page is full")
+var errPageFull = errors.New("listing stopped because the page of results is full")
 
 // ListPage implements Pager.
 func (b pagedBucket) ListPage(ctx context.Context, l PageRequest) (Page, error) {

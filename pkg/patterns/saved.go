@@ -31,7 +31,8 @@ func (s *Service) load() {
 	}
 	if err != nil {
 		to, failed := atomicfile.Quarantine(s.cfg.File)
-		s.deps.Logger.Warn("cannot restore patterns", "quarantine", to, "err", errors.Join(err, failed))
+		s.deps.Logger.Warn("cannot restore patterns from the file saved at shutdown; log patterns are learned again "+
+			"from new lines", "quarantine", to, "err", errors.Join(err, failed))
 	}
 
 	if len(streams) == 0 {

@@ -106,7 +106,7 @@ func (q *Querier) findDrafted(ctx context.Context, draft deletes.Request, asked 
 		Categorize: true,
 	}, lim)
 	if err != nil {
-		return out, fmt.Errorf("cannot read examples: %w", err)
+		return out, fmt.Errorf("cannot read example lines for the delete request preview: %w", err)
 	}
 	out.Examples = draftedExamples(res.Value)
 	if len(out.Examples) < int(min(out.Lines, maxDraftExamples)) && q.strictest(ids).MaxQueryLookback > 0 {

@@ -188,7 +188,8 @@ var errAnswer = errors.New("cannot read the response to a subquery")
 
 // errRefused is returned for a member that has other delete requests, or queries other members, than this one: delete
 // requests reach all members within seconds. Its part would be inconsistent with the rest, and with the cache key.
-var errRefused = errors.New("the member has a different view of the delete requests or the cluster")
+var errRefused = errors.New("cannot run the subquery on a peer: the member has a different view of the delete " +
+	"requests or the cluster")
 
 // execRemote runs a part on another member.
 func (r *request) execRemote(ctx context.Context, member string, p engine.Request, lim engine.Limits) (engine.Result, error) {
@@ -197,7 +198,7 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Reques
 		return engine.Result{}, err
 	}
 	if metric, ok := p.(engine.MetricRequest); ok && metric.Counts && !seriesOf(a.result.Value).HasCounts() {
-		return engine.Result{}, fmt.Errorf("%w: the sums of an average lack their counts", errAnswer)
+		return engine.Result{}, fmt.Errorf("%w: a partial result for an average has sums but no counts", errAnswer)
 	}
 	return a.result, nil
 }

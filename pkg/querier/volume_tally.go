@@ -191,7 +191,7 @@ func decodeTally(b []byte, steps int, memory *membudget.Account) (*tally, error)
 	for range d.Count(1 + steps) {
 		v, err := t.group(d.labels(), steps, memory)
 		if err != nil {
-			return nil, fmt.Errorf("not enough memory for the volumes of a member: %w", err)
+			return nil, fmt.Errorf("not enough memory for the log volume results from a member: %w", err)
 		}
 		for i := range v.Bytes {
 			v.Bytes[i] = d.Varint()

@@ -138,7 +138,8 @@ func (c *Claims) Resign(ctx context.Context) error {
 }
 
 // ErrNotClaimed is wrapped by errors of Exchange after which the claims of the other clusters are valid all the same.
-var ErrNotClaimed = errors.New("cannot publish the retention of this cluster")
+var ErrNotClaimed = errors.New("cannot publish the retention of this cluster to the bucket, where other " +
+	"clusters read it")
 
 // Exchange publishes the own policy, and returns the claims of the other clusters.
 func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Claim, error) {

@@ -103,7 +103,7 @@ func (g *gossip) admitPacket(p *memberlist.Packet) bool {
 	return err == nil && g.admits(label, p.From)
 }
 
-var errNotAdmitted = errors.New("gossip of another cluster")
+var errNotAdmitted = errors.New("rejected gossip of another cluster")
 
 // admitStream does the same for a connection.
 func (g *gossip) admitStream(conn net.Conn) (net.Conn, error) {

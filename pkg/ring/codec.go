@@ -78,7 +78,7 @@ func appendBody(b []byte, body memberDesc) []byte {
 // decodeState reads a message. The entries retain nothing of b.
 func decodeState(b []byte) ([]memberEntry, error) {
 	if len(b) < stateHeaderSize+4 || string(b[:len(stateMagic)]) != stateMagic {
-		return nil, fmt.Errorf("%w: it does not begin with %s", errBadState, stateMagic)
+		return nil, fmt.Errorf("%w: the data does not begin with %s", errBadState, stateMagic)
 	}
 	rest, sum := b[:len(b)-4], binary.LittleEndian.Uint32(b[len(b)-4:])
 	if crc32.Checksum(rest, castagnoli) != sum {

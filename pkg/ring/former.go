@@ -21,7 +21,8 @@ func (r *Ring) replaceFormer(ctx context.Context) {
 	r.mu.Unlock()
 	for _, e := range former {
 		if where := r.gossip.answers(ctx, e.Body.Incarnation); where != "" {
-			r.log.Warn("tokens belong to a live member, choosing new ones", "id", r.cfg.ID, "other", e.ID, "addr", where)
+			r.log.Warn("the saved ring tokens belong to a live member, choosing new ones",
+				"id", r.cfg.ID, "other", e.ID, "addr", where)
 			continue
 		}
 		r.mu.Lock()

@@ -192,7 +192,7 @@ func (g *gossip) LocalState(bool) []byte {
 	g.ring.mu.Unlock()
 	b, err := encodeState(entries, g.cfg.Compress)
 	if err != nil {
-		g.log.Error("cannot encode ring state", "err", err)
+		g.log.Error("cannot encode ring state, so this gossip update is not sent to peers", "err", err)
 		return nil
 	}
 	g.stats.pushes.Add(1)
@@ -233,7 +233,7 @@ func (g *gossip) broadcast(e memberEntry) {
 	}
 	b, err := encodeState([]memberEntry{e}, false)
 	if err != nil {
-		g.log.Error("cannot encode member state", "err", err)
+		g.log.Error("cannot encode member state, so this gossip update is not sent to peers", "err", err)
 		return
 	}
 	name := "beat " + e.ID
@@ -310,7 +310,8 @@ func (g *gossip) leave() {
 		select {
 		case err := <-left:
 			if err != nil && !g.alone() {
-				g.log.Warn("cannot announce leaving, peers will detect it", "err", err)
+				g.log.Warn("cannot announce that this member is leaving the cluster; peers will detect its absence "+
+					"on their own", "err", err)
 			}
 			return
 		case <-look.C:
@@ -324,7 +325,7 @@ func (g *gossip) leave() {
 // close stops gossip and closes the port.
 func (g *gossip) close() {
 	if err := g.list.Shutdown(); err != nil {
-		g.log.Warn("cannot stop gossip", "err", err)
+		g.log.Warn("cannot stop gossip cleanly during shutdown", "err", err)
 	}
 }
 

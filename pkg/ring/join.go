@@ -123,7 +123,7 @@ func (g *gossip) tryJoin(ctx context.Context, names []string) (r joinResult) {
 		}
 	}
 	if r.last == nil {
-		r.last = errors.New("the names do not resolve to any other member")
+		r.last = errors.New("the names in memberlist.join_members do not resolve to any other member")
 	}
 	r.reached, r.self = !g.alone(), len(addrs) > len(failed) // if one answers and there is no other node, it is this member by another address
 	return r

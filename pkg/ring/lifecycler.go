@@ -115,7 +115,8 @@ func (r *Ring) becomeActive(ctx context.Context) error {
 		if tokens, complete = r.keptTokens(); complete {
 			break
 		}
-		r.log.Warn("tokens taken by another member, choosing new ones", "id", r.cfg.ID, "lost", len(chosen)-len(tokens))
+		r.log.Warn("ring tokens taken by another member, choosing new ones",
+			"id", r.cfg.ID, "lost", len(chosen)-len(tokens))
 	}
 	r.activeWith(tokens)
 	return nil
@@ -131,7 +132,8 @@ func (r *Ring) activeWith(tokens []uint32) {
 	}
 	for _, m := range r.Members() {
 		if !m.Healthy || m.State != Active {
-			r.log.Warn("peer does not accept pushes", "member", m.ID, "state", m.State, "healthy", m.Healthy)
+			r.log.Warn("peer does not accept pushes, because it is unhealthy or not ACTIVE in the ring",
+				"member", m.ID, "state", m.State, "healthy", m.Healthy)
 		}
 	}
 }

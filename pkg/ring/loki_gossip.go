@@ -50,7 +50,7 @@ func readAck(r io.Reader) error {
 		return err
 	}
 	if ack.SeqNo != pingNumber {
-		return errors.New("the answer belongs to another ping")
+		return errors.New("the gossip reply does not match the ping that was sent")
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func openMessage(r io.Reader, want byte) (*codec.Decoder, error) {
 		return nil, err
 	}
 	if kind != want {
-		return nil, fmt.Errorf("the message has the type %d, not %d", kind, want)
+		return nil, fmt.Errorf("unexpected gossip message type %d, expected %d", kind, want)
 	}
 	return codec.NewDecoder(plain, &codec.MsgpackHandle{}), nil
 }

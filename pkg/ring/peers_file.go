@@ -81,7 +81,8 @@ func (r *Ring) saveMembers() {
 		}
 	}
 	if err != nil {
-		r.log.Warn("cannot save peer list", "err", err)
+		r.log.Warn("cannot save peer list to disk; after a restart, this member may only find "+
+			"peers through memberlist.join_members", "err", err)
 	}
 	r.mu.Lock()
 	r.savedMembers, r.savedLabel = now, label // also after an error: there is no retry before the next change

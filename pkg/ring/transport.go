@@ -150,7 +150,7 @@ func (t *tcpTransport) serve(conn net.Conn) {
 	} else if err == nil && kind[0] == kindLokiStream {
 		err = t.readLokiStream(conn)
 	} else if err == nil {
-		err = fmt.Errorf("it begins with the unknown byte %#x", kind[0])
+		err = fmt.Errorf("invalid gossip connection: its data begins with the unknown byte %#x", kind[0])
 	}
 	_ = conn.Close() // it was only read
 	if err != nil && !errors.Is(err, io.EOF) && t.ctx.Err() == nil {

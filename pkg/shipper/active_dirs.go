@@ -85,7 +85,8 @@ func (d *activeDirs) readUploader(path string) error {
 	ok := atomicfile.Load(path, d.logger, func(text []byte) error {
 		d.uploaderName = strings.TrimSpace(string(text))
 		if !isPlainName(d.uploaderName) {
-			return fmt.Errorf("%s is not a valid uploader name", truncate.Short(string(text)))
+			return fmt.Errorf("the saved name for this member's index files is unusable: %s is not a "+
+				"valid uploader name", truncate.Short(string(text)))
 		}
 		return nil
 	})
@@ -126,6 +127,7 @@ func (d *activeDirs) quarantine(path string, cause error) {
 func (d *activeDirs) forget(path string) {
 	d.decoded.forget(path)
 	if err := d.pool.forget(path); err != nil {
-		d.logger.Warn("cannot delete part of index file", "path", path, "err", err)
+		d.logger.Warn("cannot delete an obsolete local part of an index file; it keeps using disk space",
+			"path", path, "err", err)
 	}
 }

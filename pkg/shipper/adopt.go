@@ -15,7 +15,7 @@ import (
 // adopt reads the uploader's name and adopts the files of earlier runs.
 func (l *localFiles) adopt() error {
 	if err := l.dirs.readUploader(filepath.Join(l.dirs.uploaderDir(), uploaderFile)); err != nil {
-		return fmt.Errorf("cannot save the uploader's name: %w", err)
+		return fmt.Errorf("cannot save the name under which this member uploads index files: %w", err)
 	}
 	l.dirs.dropRecorded()
 	for _, dir := range l.dirs.paths {

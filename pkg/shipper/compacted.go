@@ -37,7 +37,8 @@ func (l *localFiles) recordUploaded() {
 	slices.Sort(names)
 	if err := atomicfile.Replace(l.dirs.uploadedPath(), []byte(strings.Join(names, "\n")), 0o644); err != nil {
 		if failed := l.dirs.markUploaded(names); failed != nil {
-			l.logger.Warn("cannot record uploaded index files", "err", errors.Join(err, failed))
+			l.logger.Warn("cannot record uploaded index files on disk; they may be uploaded again after a restart",
+				"err", errors.Join(err, failed))
 		}
 	}
 }
@@ -111,6 +112,6 @@ func (l *localFiles) dropCompacted(key tableKey, found map[schema.IndexFile]bool
 		return
 	}
 	if err := l.drop(gone); err != nil {
-		l.logger.Warn("cannot delete compacted local index files", "err", err)
+		l.logger.Warn("cannot delete compacted local index files; they keep using disk space", "err", err)
 	}
 }

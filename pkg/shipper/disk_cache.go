@@ -168,7 +168,7 @@ func sweepCorrupt(dir string, keep int, logger *slog.Logger) {
 	slices.SortFunc(files, func(a, b damagedFile) int { return b.at.Compare(a.at) })
 	for _, f := range files[min(keep, len(files)):] {
 		if err := os.Remove(f.path); err != nil {
-			logger.Warn("cannot delete quarantined index file", "path", f.path, "err", err)
+			logger.Warn("cannot delete quarantined index file; it keeps using disk space", "path", f.path, "err", err)
 			continue
 		}
 		logger.Info("old quarantined index file deleted", "path", f.path)

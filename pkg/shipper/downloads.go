@@ -154,7 +154,7 @@ func (c *downloads) untrack(path string) int64 {
 func (c *downloads) forget(path string) {
 	defer c.account.Return(c.untrack(path))
 	if err := c.pool.forget(path); err != nil {
-		c.logger.Warn("cannot delete cached index file", "path", path, "err", err)
+		c.logger.Warn("cannot delete cached index file; it keeps using disk space", "path", path, "err", err)
 	}
 }
 
@@ -169,7 +169,8 @@ func (c *downloads) resync(ctx context.Context) {
 		group.Go(func() error {
 			// Listings are renewed before they expire, so lookups seldom wait for one.
 			if err := t.refresh(ctx, c.cfg.ResyncInterval/2); err != nil && ctx.Err() == nil {
-				c.logger.Warn("cannot list index table", "table", t.name, "err", err)
+				c.logger.Warn("cannot list index table in the object store; the next resync tries again",
+					"table", t.name, "err", err)
 			}
 			return nil
 		})
@@ -225,7 +226,7 @@ func removeEmptyDirectories(dir string) {
 func quarantine(path string, cause error, logger *slog.Logger) {
 	logger.Error("index file corrupt, quarantined", "path", path+corruptSuffix, "err", cause)
 	if err := os.Rename(path, path+corruptSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		logger.Error("cannot quarantine index file", "path", path, "err", err)
+		logger.Error("cannot quarantine index file: the corrupt file could not be renamed", "path", path, "err", err)
 	}
 }
 

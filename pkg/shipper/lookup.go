@@ -91,7 +91,7 @@ func (s scope) tryReadTable(
 	err = fn(v)
 	for i := range v.tsdbFiles {
 		if f := &v.tsdbFiles[i]; f.readEnds() != f.ends {
-			err = v.tsdbError(i, fmt.Errorf("%w: it was changed while it was open", tsdb.ErrCorrupt))
+			err = v.tsdbError(i, fmt.Errorf("%w: the index file was changed while it was open", tsdb.ErrCorrupt))
 		}
 	}
 	return v.copies, err

@@ -99,7 +99,8 @@ func (d *activeDirs) markPending(table, segmentPath string) bool {
 // unmarkPending removes the marker of a segment whose rows are elsewhere by now.
 func (d *activeDirs) unmarkPending(table, segmentPath string) {
 	if err := os.Remove(d.markerPath(table, segmentPath)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		d.logger.Warn("cannot delete the marker file of an index file", "err", err)
+		d.logger.Warn("cannot delete the marker file that tracks a pending index upload; the index file may later be "+
+			"reported as lost", "err", err)
 	}
 }
 
@@ -107,7 +108,8 @@ func (d *activeDirs) unmarkPending(table, segmentPath string) {
 func (l *localFiles) findLosses() {
 	entries, err := os.ReadDir(l.dirs.pendingDir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		l.logger.Warn("cannot read the marker files of index files", "err", err)
+		l.logger.Warn("cannot read the marker files that track pending index uploads, so lost index files "+
+			"may go undetected", "err", err)
 	}
 	for _, e := range entries {
 		table, name, isMarker := strings.Cut(e.Name(), markerSeparator)

@@ -17,7 +17,7 @@ import (
 func isFull(err error) bool { return diskbudget.IsFull(err) }
 
 // errNoMemory is returned if neither the disk nor the memory has room for a file.
-var errNoMemory = errors.New("there is no room for it in memory either")
+var errNoMemory = errors.New("there is no room for the index file in memory either")
 
 // fetchIntoMemory replaces fetch if the disk is full. full is the error of the disk.
 func (t *remoteTable) fetchIntoMemory(ctx context.Context, f *remoteFile, full error) (openedFile, error) {

@@ -165,6 +165,7 @@ func (u *uploader) sortAdopted() {
 		f.delivered()
 	}
 	if err := u.local.drop(discarded); err != nil {
-		u.logger.Warn("cannot delete the index files of another bucket", "err", err)
+		u.logger.Warn("cannot delete obsolete local index files that were written for a previous bucket; they keep "+
+			"using disk space", "err", err)
 	}
 }

@@ -207,7 +207,8 @@ func (r *recentUploads) read(ctx context.Context, key string) (files []upload, e
 	}
 	r.mu.Unlock()
 	if first {
-		r.logger.Warn("announcement of uploaded index files corrupt, quarantined", "key", key, "quarantine", to, "err", err)
+		r.logger.Warn("a member's list of recently uploaded index files is corrupt and was quarantined; new lines "+
+			"may appear late", "key", key, "quarantine", to, "err", err)
 	}
 	return nil, nil
 }
@@ -255,7 +256,8 @@ func (r *recentUploads) refresh(ctx context.Context) error {
 		r.mu.Unlock()
 		err := r.readAll(ctx)
 		if err != nil && ctx.Err() == nil && !objstore.IsTemporary(err) {
-			r.logger.Warn("cannot read announced index files, new lines may be seen late", "err", err)
+			r.logger.Warn("cannot read the peers' lists of recently uploaded index files; new lines may appear "+
+				"late in queries", "err", err)
 			return nil
 		}
 		if err != nil {

@@ -70,7 +70,8 @@ func (u *uploader) repairMissing() {
 			continue
 		}
 		if err := u.repair(f); err != nil {
-			u.logger.Error("cannot write a lost index file again, retrying", "table", f.table, "err", err)
+			u.logger.Error("cannot recreate a local index file that was lost before its upload, retrying",
+				"table", f.table, "err", err)
 		}
 	}
 }

@@ -17,8 +17,8 @@ import (
 const reserveUnit = 4 << 10
 
 // errNoRoom is returned if the budget of the disk has no room for a copy.
-var errNoRoom = fmt.Errorf("the rest of the disk is reserved for the write-ahead log, or it is a tmpfs and caches "+
-	"have used their share of the memory: %w", syscall.ENOSPC)
+var errNoRoom = fmt.Errorf("no room for the index cache: the rest of the disk is reserved for the write-ahead log, "+
+	"or it is a tmpfs and caches have used their share of the memory: %w", syscall.ENOSPC)
 
 // reservation has the bytes that a running download has taken from the budget of the disk. The size of a copy is not
 // known before it is unpacked.
@@ -92,7 +92,7 @@ func (u *uploader) putAnywhere(ctx context.Context, t *headTable, entries []head
 	}
 	for part := range slices.Chunk(entries, commitEntries) {
 		if failed := u.uploadFromMemory(ctx, t, part); failed != nil {
-			return fmt.Errorf("%w; its upload from memory has failed, too: %w", err, failed)
+			return fmt.Errorf("%w; uploading the index file from memory also failed: %w", err, failed)
 		}
 	}
 	return nil

@@ -103,7 +103,8 @@ func (f *localFile) mergeSegments() {
 		merged := &segment{path: f.nextSegment(), level: level + 1}
 		if err := f.dirs.mergeFiles(merged.path, full); err != nil {
 			// The rows are on disk and visible without the merge.
-			f.dirs.logger.Error("cannot merge parts of index file", "table", f.table, "file", f.name, "err", err)
+			f.dirs.logger.Error("cannot merge parts of index file; the unmerged parts stay on disk and can "+
+				"still be queried", "table", f.table, "file", f.name, "err", err)
 			return
 		}
 		f.dirs.markPending(f.table, merged.path)

@@ -50,7 +50,8 @@ func (u *uploader) transferOut(ctx context.Context) {
 		err := u.transferFile(ctx, f)
 		if err != nil {
 			if left++; left == 1 {
-				u.logger.Warn("cannot transfer index file to peer", "table", f.table, "file", f.name, "err", err)
+				u.logger.Warn("cannot transfer index file to peer during shutdown",
+					"table", f.table, "file", f.name, "err", err)
 			}
 			continue
 		}

@@ -19,10 +19,11 @@ const (
 
 // Failpoints for crashes between the write of index rows and the end of their upload.
 var (
-	pointWritten  = failpoint.New("shipper/written", "index rows are on the disk, the writer has no result yet")
-	pointPacked   = failpoint.New("shipper/packed", "an index file is packed, its upload has not begun")
-	pointUploaded = failpoint.New("shipper/uploaded", "an index file is in the bucket, this process has not recorded it")
-	pointDropping = failpoint.New("shipper/dropping", "an index file was uploaded, its local file is about to be removed")
+	pointWritten  = failpoint.New("shipper/written", "index rows are on disk, but the write is not yet confirmed")
+	pointPacked   = failpoint.New("shipper/packed", "an index file is compressed, but not yet uploaded")
+	pointUploaded = failpoint.New("shipper/uploaded", "an index file is uploaded, but the upload is not yet recorded")
+	pointDropping = failpoint.New("shipper/dropping",
+		"an index file is uploaded, but its local copy is not yet removed")
 )
 
 // upload uploads all sealed files, with force also those in backoff. Files that fail are kept and retried.
@@ -127,7 +128,7 @@ func (l *localFiles) uploadEnded(f *localFile, now time.Time, err error) {
 // dropUploaded removes local files after all members have had time to list their uploads.
 func (l *localFiles) dropUploaded() {
 	if err := l.drop(l.expired(l.now().Add(-l.cfg.retention()))); err != nil {
-		l.logger.Error("cannot delete uploaded index files", "err", err)
+		l.logger.Error("cannot delete uploaded index files from the local disk; they keep using disk space", "err", err)
 	}
 }
 

@@ -155,7 +155,7 @@ func (u *uploader) headTable(key tableKey) *headTable {
 // maintain does the work of each Config.UploadInterval.
 func (u *uploader) maintain(ctx context.Context) {
 	if err := u.sealBefore(ctx, monotime.Of(u.now().Add(-time.Minute-fileSpan))); err != nil {
-		u.logger.Error("cannot finish index files, retrying", "err", err)
+		u.logger.Error("cannot finalize local index files for upload, retrying", "err", err)
 	}
 	u.repairMissing()
 	u.uploadLogged(ctx, false)

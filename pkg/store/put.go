@@ -15,7 +15,7 @@ import (
 	"logstore/pkg/model"
 )
 
-var pointPut = failpoint.New("store/put", "a chunk's object is in the bucket, the caller has no answer yet")
+var pointPut = failpoint.New("store/put", "a chunk is uploaded, but the write is not yet confirmed")
 
 // PutChunk stores a chunk: its object, then its index rows. lbls are the stream's labels without __name__. When it
 // returns nil, queries find the chunk. Repeating it is harmless.

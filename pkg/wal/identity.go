@@ -72,7 +72,8 @@ func (d *Identity) Open(logs ...*Log) {
 
 	d.logs = logs
 	if err := d.continueLocked(); err != nil && !isAbsent(err) {
-		d.cfg.Log.Warn("WAL may lack acknowledged lines", "dir", d.cfg.Dir, "reason", err)
+		d.cfg.Log.Warn("WAL may lack acknowledged lines from the previous run; see the reason field",
+			"dir", d.cfg.Dir, "reason", err)
 	}
 
 	d.active = true
@@ -129,7 +130,8 @@ func (d *Identity) saveLocked() {
 		err = d.file.Sync()
 	}
 	if err != nil && !d.failed {
-		d.cfg.Log.Warn("cannot write the identity of the WAL, retrying", "err", err)
+		d.cfg.Log.Warn("cannot write the identity of the WAL (a file used to detect lost data at startup), retrying",
+			"err", err)
 	}
 	d.failed = err != nil
 }

@@ -10,7 +10,7 @@ import (
 // identityMagic begins the identity file. FORMAT.md describes the file.
 var identityMagic = []byte("LSWID\x00\x00\x01")
 
-var errIdentity = errors.New("the identity file is damaged, or has an unknown version")
+var errIdentity = errors.New("the identity file of the WAL is damaged, or has an unknown version")
 
 // extent describes the segments of a log that have records: their lowest and highest number, and their total size.
 type extent struct {

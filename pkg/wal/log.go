@@ -13,7 +13,7 @@ var (
 	// ErrNoSpace is returned while the disk is full. The record was not written; a later Append may succeed.
 	ErrNoSpace = errors.New("no space left for the write-ahead log")
 	// ErrRotated is returned by Append when another segment is current than the one that the caller requires.
-	ErrRotated = errors.New("the write-ahead log has begun a new segment")
+	ErrRotated = errors.New("the record was not appended because the write-ahead log has begun a new segment")
 	// ErrTooLarge is returned for a record of more than MaxRecord bytes.
 	ErrTooLarge = errors.New("record is too large for the write-ahead log")
 	// ErrClosed is returned by a closed log.
@@ -179,7 +179,7 @@ func (l *Log) repair() error {
 	damages := r.Damages()
 	if records == 0 && (len(damages) == 0 || last.size < segmentHeaderSize) {
 		if err := l.fs.Remove(segmentName(l.cfg.Dir, last.number)); err != nil {
-			return fmt.Errorf("cannot remove an empty segment: %w", err)
+			return fmt.Errorf("cannot remove an empty WAL segment file: %w", err)
 		}
 		l.next = last.number // its number is reused, so that the numbers have no gap
 		l.segments = l.segments[:len(l.segments)-1]
@@ -312,7 +312,7 @@ func (l *Log) TruncateBefore(seg uint64) (int, error) {
 			l.mu.Lock()
 			l.segments = slices.Insert(l.segments, 0, oldest)
 			l.mu.Unlock()
-			return removed, fmt.Errorf("cannot remove a segment: %w", err)
+			return removed, fmt.Errorf("cannot remove a WAL segment file: %w", err)
 		}
 		removed++
 	}
@@ -351,7 +351,7 @@ func (l *Log) Close() error {
 		return nil
 	}
 	if err := file.Close(); err != nil {
-		return fmt.Errorf("cannot close a segment: %w", err)
+		return fmt.Errorf("cannot close a WAL segment file: %w", err)
 	}
 	return nil
 }

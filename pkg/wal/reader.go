@@ -90,7 +90,7 @@ func (r *Reader) open() bool {
 		return r.open()
 	}
 	if err != nil {
-		r.err = fmt.Errorf("cannot open a segment: %w", err)
+		r.err = fmt.Errorf("cannot open a WAL segment file: %w", err)
 		return false
 	}
 	r.file, r.offset = file, 0
@@ -249,7 +249,7 @@ var ErrDamaged = errors.New("the checksum of a record does not match")
 func (l *Log) OpenSegment(seg uint64) (ReadOnlyFile, error) {
 	f, err := l.fs.Open(segmentName(l.cfg.Dir, seg))
 	if err != nil {
-		return nil, fmt.Errorf("cannot open a segment: %w", err)
+		return nil, fmt.Errorf("cannot open a WAL segment file: %w", err)
 	}
 	return f, nil
 }

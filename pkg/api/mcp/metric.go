@@ -257,6 +257,6 @@ func (c *call) notePoints(step, fine time.Duration, points int, counted bool) {
 	if times := strings.Join(ends, " "); len(times) <= c.out.width() {
 		c.out.note("%s %s:", what, times)
 	} else {
-		c.out.note("%s %s, %s and so on to %s:", what, ends[0], ends[1], ends[points-1])
+		c.out.note("%s %s, %s and so on to %s (one value per time step):", what, ends[0], ends[1], ends[points-1])
 	}
 }

@@ -42,7 +42,7 @@ func (l *Ledger) load() {
 		if err := json.Unmarshal(text, &f); err != nil || f.Version == fileVersion {
 			return err
 		}
-		return fmt.Errorf("its version is %d, expected %d", f.Version, fileVersion)
+		return fmt.Errorf("unsupported file format: its version is %d, expected %d", f.Version, fileVersion)
 	}) {
 		return
 	}
@@ -102,6 +102,7 @@ func (l *Ledger) save() {
 	}
 	l.mu.Unlock()
 	if err := atomicfile.Replace(l.cfg.File, encode(&f), 0o644); err != nil {
-		l.deps.Log.Warn("cannot save the placements of under-replicated streams, the bucket keeps them", "err", err)
+		l.deps.Log.Warn("cannot save locally which members hold under-replicated streams; the bucket "+
+			"keeps this information", "err", err)
 	}
 }

@@ -96,9 +96,10 @@ func parseRecord(key string, text []byte) (*record, error) {
 	case err != nil:
 		return nil, err
 	case r.Version != recordVersion:
-		return nil, fmt.Errorf("its version is %d, expected %d", r.Version, recordVersion)
+		return nil, fmt.Errorf("unsupported file format: its version is %d, expected %d", r.Version, recordVersion)
 	case r.key() != key:
-		return nil, fmt.Errorf("its content belongs to the key %s", r.key())
+		return nil, fmt.Errorf("the member's replication status file is stored under the wrong key, expected %s",
+			r.key())
 	}
 	return r, nil
 }

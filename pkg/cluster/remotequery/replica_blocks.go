@@ -88,7 +88,7 @@ func (s *selections) serveBlocks(ctx context.Context, req []byte) ([]byte, error
 	}
 	for i, number := range numbers {
 		if p.index == nil || number >= len(p.index.Blocks()) || i > 0 && number <= numbers[i-1] {
-			return nil, fmt.Errorf("%w: there is no block %d", errMessage, number)
+			return nil, fmt.Errorf("%w: there is no block %d in the requested chunk", errMessage, number)
 		}
 	}
 	c, err := p.index.Read(ctx, numbers, logql.ReadOptions{})

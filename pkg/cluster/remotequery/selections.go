@@ -50,7 +50,8 @@ func (s *selections) chunk(id uint64, n int) (heldChunk, error) {
 	defer s.mu.Unlock()
 	chunks, ok := s.byID[id]
 	if !ok || n >= len(chunks) {
-		return heldChunk{}, errors.New("the member has already released the data selected for this query")
+		return heldChunk{}, errors.New("the member has already released the data selected for this query; run " +
+			"the query again")
 	}
 	return chunks[n], nil
 }

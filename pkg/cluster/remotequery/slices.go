@@ -125,7 +125,8 @@ func (s *selections) readSlices(
 	}
 	replica := held.chunk.Replica()
 	if replica == nil || len(wanted) == 0 {
-		return logql.SliceEntries{}, fmt.Errorf("%w: no slices of chunk %d", errMessage, number)
+		return logql.SliceEntries{}, fmt.Errorf("%w: the requested parts of chunk %d are not available on this member",
+			errMessage, number)
 	}
 	return logql.ReadSlices(ctx, replica, wanted)
 }

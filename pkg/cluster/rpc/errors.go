@@ -20,9 +20,9 @@ var (
 	// ErrUnreachable is wrapped by errors of calls that did not reach the member, or whose connection broke.
 	ErrUnreachable = errors.New("member cannot be reached")
 	// ErrUnknown is wrapped if the member has no handler of that name: it may run another version.
-	ErrUnknown = errors.New("member does not support the call")
+	ErrUnknown = errors.New("member does not support the call; it may run an older release")
 	// ErrCluster is wrapped if the member is of another cluster.
-	ErrCluster = errors.New("member of another cluster")
+	ErrCluster = errors.New("the peer is a member of another cluster")
 	// ErrSecret is returned if the caller does not send the member's secret.
 	ErrSecret = errors.New("the caller does not know the secret of the cluster (logstore.auth.cluster_secret)")
 )

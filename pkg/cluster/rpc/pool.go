@@ -104,7 +104,7 @@ func errClosed(addr string) error {
 // peer returns the peer of an address, and creates it if needed.
 func (p *Pool) peer(addr string) (*peer, error) {
 	if addr == "" {
-		return nil, fmt.Errorf("%w: its address is now used by another member", ErrUnreachable)
+		return nil, fmt.Errorf("%w: the peer's address is now used by another member", ErrUnreachable)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -32,7 +32,7 @@ const (
 const maxInflight = 64 << 20
 
 // ErrBusy is wrapped by errors of pushes to a member with too many unanswered ones.
-var ErrBusy = fmt.Errorf("%w: too many bytes are already in flight to it", writeapi.ErrUnavailable)
+var ErrBusy = fmt.Errorf("%w: too many bytes are already in flight to that member", writeapi.ErrUnavailable)
 
 // EncodePush returns the message that stores streams, which must be less than 4 GiB. It retains nothing of the streams.
 func EncodePush(streams []*writeapi.Stream) []byte {
@@ -121,7 +121,7 @@ func pushError(member string, answer []byte, err error) error {
 	}
 	refused, err := readRejections(answer)
 	if err != nil {
-		return fmt.Errorf("answer of %s to a push: %w", member, err)
+		return fmt.Errorf("cannot decode the response of member %s to a push: %w", member, err)
 	}
 	return refused
 }

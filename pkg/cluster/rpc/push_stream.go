@@ -344,7 +344,7 @@ func (l *pushStream) broken(c *pushStreamConn, err error) {
 	case errors.Is(err, errFrame):
 		err = &RemoteError{Member: l.peer.addr, Text: err.Error()}
 	case errors.Is(err, io.EOF):
-		err = fmt.Errorf("push to %s: %w: it has ended the stream", l.peer.addr, ErrUnreachable)
+		err = fmt.Errorf("push to %s: %w: the member closed the gRPC stream", l.peer.addr, ErrUnreachable)
 	default:
 		err = fromStatus(c.ctx, l.peer.addr, err, c.stream.Trailer())
 	}

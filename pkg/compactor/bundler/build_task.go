@@ -51,7 +51,8 @@ type BuildHelper = compactor.Helper[BuildTask, BuildResult]
 // bundles with the leader's fence before it returns, and the leader applies delete requests only between passes.
 func (s *Bundler) RunBuild(ctx context.Context, task *BuildTask) (BuildResult, error) {
 	if task.Versions != skipstore.BundleVersions {
-		return BuildResult{}, fmt.Errorf("cannot build skip indexes with the format versions %q", task.Versions)
+		return BuildResult{}, fmt.Errorf("cannot build skip indexes with the format versions %q; this member may run "+
+			"a different release than the compactor", task.Versions)
 	}
 	out := &built{write: s.Write}
 	building, stop := context.WithTimeout(ctx, min(task.Time, MaxBuildTime))

@@ -248,7 +248,8 @@ func (p *pass) copyAll(ctx context.Context) error {
 			break
 		}
 		if err := p.copyTable(ctx, t); err != nil {
-			errs = append(errs, fmt.Errorf("cannot copy the tiny chunks of table %s: %w", t.Name, err))
+			errs = append(errs, fmt.Errorf("cannot pack copies of the small chunks of table %s for faster queries: %w",
+				t.Name, err))
 		}
 	}
 	return errors.Join(errs...)
@@ -332,7 +333,10 @@ func (j *job) copyChunks(ctx context.Context, missing []uncopied) error {
 			defer j.builds.Release(1)
 			read[i], err = j.ReadTiny(reading, j.Bucket.NameOf(c.ref))
 			if isUnreadable(err) {
-				warn.Do(func() { j.Logger.Warn("tiny chunk unreadable, run logstore check to find all", "err", err) })
+				warn.Do(func() {
+					j.Logger.Warn("tiny chunk unreadable, run logstore check to find all damaged chunks",
+						"err", err)
+				})
 				return nil
 			}
 			return err

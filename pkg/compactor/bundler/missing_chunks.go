@@ -96,7 +96,8 @@ func (s *Bundler) dropCopiesOfMissingChunks(ctx context.Context) error {
 		}
 	}
 	if unanswered != nil && ctx.Err() == nil {
-		s.Logger.Warn("copies of tiny chunks not checked, retrying in the next pass", "err", unanswered)
+		s.Logger.Warn("cannot check whether the originals of packed small-chunk copies still exist, retrying in "+
+			"the next compaction", "err", unanswered)
 	}
 	return errors.Join(errs...)
 }
@@ -204,7 +205,8 @@ func (p *tenantProbe) releaseRestored(ctx context.Context, emptied []skipstore.L
 // probeBundle drops a bundle's copies of missing chunks, and reports whether all probes have found their chunks.
 func (p *tenantProbe) probeBundle(ctx context.Context, b *skipstore.ListedBundle) (whole bool, err error) {
 	if p.outOfTime() {
-		return false, fmt.Errorf("%w: the pass has used up compactor.compaction_interval", errProbe)
+		return false, fmt.Errorf("%w: this compaction run has already lasted for compactor.compaction_interval",
+			errProbe)
 	}
 	p.onlyImported = true
 	missing, whole, err := p.findMissing(objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout), b)

@@ -71,7 +71,7 @@ func (s *Bundler) readNotes(ctx context.Context, tables []*pastTable) error {
 			err = errors.Join(err, failure)
 		}
 		if err != nil {
-			return fmt.Errorf("cannot read the records of merged tables: %w", err)
+			return fmt.Errorf("cannot read which tables already have merged skip indexes: %w", err)
 		}
 	}
 	return nil

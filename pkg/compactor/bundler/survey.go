@@ -179,7 +179,7 @@ func (s *Bundler) listBundles(
 			return nil
 		})
 		if err != nil {
-			return nil, fmt.Errorf("cannot list bundles of skip indexes in %s: %w", bucket.Name(), err)
+			return nil, fmt.Errorf("cannot list skip index files in %s: %w", bucket.Name(), err)
 		}
 	}
 	return objects, nil
@@ -231,7 +231,7 @@ func (p *pass) removeIn(ctx context.Context, bucket objstore.Bucket, objects []o
 // pass. It reports whether it has removed any.
 func (s *Bundler) removeSingle(ctx context.Context) (some bool, err error) {
 	const most = 10_000
-	errEnough := errors.New("enough for this pass")
+	errEnough := errors.New("reached the limit of skip indexes to remove in one compaction run")
 	for _, bucket := range s.chunkBuckets() {
 		var single []objectID
 		err := bucket.List(ctx, skipstore.SinglePrefix, func(o objstore.ObjectInfo) error {

@@ -73,7 +73,8 @@ func (k *KeyCheck) Prepare(ctx context.Context, period int) (known bool, err err
 	err = k.read(ctx)
 	if known = k.isRecent(); !known && ctx.Err() == nil {
 		k.failed = time.Now()
-		k.logger.Warn("cannot read which chunks are being removed, storing chunks under unique keys", "err", err)
+		k.logger.Warn("cannot read which chunks the compactor is deleting; new chunks get unique keys so that they "+
+			"are not deleted too", "err", err)
 	}
 	return known, ctx.Err()
 }

@@ -59,7 +59,8 @@ func (l *Lock) renew(ctx context.Context) error {
 		return fmt.Errorf("cannot read the compactor's lock: %w", err)
 	}
 	if fence < l.currentFence() {
-		return fmt.Errorf("the compactor's lock is missing from the listing of %s", lockPrefix)
+		return fmt.Errorf("cannot confirm the compactor's lock: the lock file is not among the objects listed in %s",
+			lockPrefix)
 	}
 	if !l.isOwn(newest, fence) {
 		l.lose()
@@ -107,7 +108,8 @@ func (l *Lock) Keep(ctx context.Context) (work context.Context, stop func()) {
 			}
 			end()
 			if err != nil && work.Err() == nil {
-				l.deps.Logger.Warn("cannot renew compactor lock", "err", err)
+				l.deps.Logger.Warn("cannot renew compactor lock; compaction stops on this member if the lock expires",
+					"err", err)
 			}
 			if l.CheckHeld() != nil {
 				l.lose()

@@ -87,7 +87,7 @@ func (n *Notice) write(ctx context.Context) error {
 		err = n.bucket.Put(ctx, n.key, body)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot write notice %s: %w", n.key, err)
+		return fmt.Errorf("cannot write %s, the compactor's record of a change in progress: %w", n.key, err)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (n *Notice) write(ctx context.Context) error {
 // Remove removes the notice. The writer of an announcement calls it when the announced writes have succeeded.
 func (n *Notice) Remove(ctx context.Context) error {
 	if err := n.bucket.Delete(ctx, n.key); err != nil {
-		return fmt.Errorf("cannot remove notice %s: %w", n.key, err)
+		return fmt.Errorf("cannot remove %s, the compactor's record of a change in progress: %w", n.key, err)
 	}
 	return nil
 }
@@ -141,7 +141,8 @@ func readNotices(ctx context.Context, buckets []objstore.Bucket, known Notices) 
 		for attempt := 1; ; attempt++ {
 			found, replaced, err := listNotices(ctx, b, byKey)
 			if err != nil {
-				return nil, fmt.Errorf("cannot read the compactor's notices in %s: %w", b.Name(), err)
+				return nil, fmt.Errorf("cannot read the compactor's records of changes in progress in %s: %w",
+					b.Name(), err)
 			}
 			if !replaced || attempt == listAttempts {
 				all = append(all, found...)
@@ -180,7 +181,8 @@ func listNotices(
 		case err != nil:
 			return nil, false, err
 		case json.Unmarshal(body, n) != nil || n.Version < noticeVersion || len(n.Chunks)%hashSize != 0:
-			n.damage = fmt.Errorf("%w: it is not a valid compactor notice", objstore.ErrDamaged)
+			n.damage = fmt.Errorf("%w: the object is not a valid record of a compactor change in progress",
+				objstore.ErrDamaged)
 		default:
 			known[n.key] = n
 		}

@@ -36,7 +36,8 @@ func (l *Lock) revoke(ctx context.Context, upload *Notice) (*Notice, error) {
 			return nil, err
 		}
 		if current != nil && len(missing) == len(files) {
-			l.deps.Logger.Warn("an earlier compaction did not finish its upload, index files revoked",
+			l.deps.Logger.Warn("an earlier compaction did not finish its upload, index files revoked: they are "+
+				"deleted if they arrive later",
 				"files", len(files), "key", files[0])
 			return current, upload.Remove(ctx)
 		}
@@ -75,9 +76,10 @@ func (l *Lock) removeListed(ctx context.Context, n *Notice) error {
 // removeLate removes a revoked index file that has appeared. Loki and older releases do not know that it is revoked.
 func (l *Lock) removeLate(ctx context.Context, b objstore.Bucket, key string) error {
 	if err := b.Delete(ctx, key); err != nil {
-		return fmt.Errorf("cannot remove a revoked index file: %w", err)
+		return fmt.Errorf("cannot remove an index file left by an interrupted compaction: %w", err)
 	}
-	l.deps.Logger.Warn("index file arrived after its compaction had ended, deleted", "key", key)
+	l.deps.Logger.Warn("an index file from an interrupted compaction reached the bucket late and was deleted",
+		"key", key)
 	return nil
 }
 

@@ -68,7 +68,7 @@ func (w *Watch) Run(ctx context.Context) error {
 	w.poller.Run(ctx, func(ctx context.Context) error {
 		_, err := w.read(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
-			w.logger.Warn("cannot read the compactor's notices, retrying", "err", err)
+			w.logger.Warn("cannot read the compactor's records of changes in progress, retrying", "err", err)
 		}
 		failing = err != nil
 		return err

@@ -122,7 +122,7 @@ func List(ctx context.Context, b objstore.Bucket, kinds ...Kind) ([]Object, erro
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot list deletion marks: %w", err)
+		return nil, fmt.Errorf("cannot list the files that schedule chunks for deletion: %w", err)
 	}
 
 	var objects []Object
@@ -145,7 +145,7 @@ func ListQuarantined(ctx context.Context, b objstore.Bucket) ([]Object, error) {
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot list quarantined deletion marks: %w", err)
+		return nil, fmt.Errorf("cannot list the quarantined (damaged) files that schedule chunks for deletion: %w", err)
 	}
 	return objects, nil
 }

@@ -31,7 +31,7 @@ func (o Object) Read(ctx context.Context) (chunks []Mark, err error) {
 		chunks, err = parseMarks(body)
 	}
 	if err != nil {
-		return chunks, fmt.Errorf("cannot read deletion marks %s: %w", o.Key, err)
+		return chunks, fmt.Errorf("cannot read %s, a list of chunks scheduled for deletion: %w", o.Key, err)
 	}
 	return chunks, nil
 }

@@ -32,7 +32,7 @@ func (o Object) ReadRecord(ctx context.Context) (chunks []ExpiredChunk, err erro
 		chunks, err = parseRecord(body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read an expiry record: %w", err)
+		return nil, fmt.Errorf("cannot read a list of chunks expired by retention: %w", err)
 	}
 	return chunks, nil
 }
@@ -72,7 +72,8 @@ func parseRecord(body []byte) ([]ExpiredChunk, error) {
 	}
 	r := bufio.NewReader(zr)
 	if header, _ := r.ReadString('\n'); header != recordHeader {
-		return nil, fmt.Errorf("%w: it is not an expiry record of version 1", objstore.ErrDamaged)
+		return nil, fmt.Errorf("%w: the object is not a list of expired chunks in format version 1",
+			objstore.ErrDamaged)
 	}
 
 	var chunks []ExpiredChunk

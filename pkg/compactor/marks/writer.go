@@ -94,11 +94,11 @@ func (w *Writer) Finish(ctx context.Context) error {
 		o := Object{Key: fmt.Sprintf("%s-%d.gz", w.stem, rand.Int64())}
 		if p.record != nil {
 			if err := w.bucket.Put(ctx, o.RecordKey(), p.record.Bytes()); err != nil {
-				return fmt.Errorf("cannot write an expiry record: %w", err)
+				return fmt.Errorf("cannot write a list of chunks expired by retention: %w", err)
 			}
 		}
 		if err := w.bucket.Put(ctx, o.Key, p.marks.Bytes()); err != nil {
-			return fmt.Errorf("cannot write deletion marks: %w", err)
+			return fmt.Errorf("cannot write the list of chunks scheduled for deletion: %w", err)
 		}
 		w.keys = append(w.keys, o.Key)
 	}

@@ -91,7 +91,8 @@ func parseSchemaHistory(text []byte) (*schemaHistory, error) {
 		return nil, err
 	}
 	if k.Version != schemaHistoryVersion || len(k.Periods) == 0 {
-		return nil, fmt.Errorf("its version is %d, expected %d, or it has no periods", k.Version, schemaHistoryVersion)
+		return nil, fmt.Errorf("invalid schema.json: its version is %d, expected %d, or it has no periods",
+			k.Version, schemaHistoryVersion)
 	}
 	return &k, nil
 }

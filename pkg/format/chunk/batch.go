@@ -97,7 +97,8 @@ func (b *Batch) decompress(blk *Block, appendTo func(e compress.Encoding, dst, s
 	}
 	if blk.raw || blk.enc == compress.None {
 		if len(data) > MaxBlockBytes {
-			return fmt.Errorf("cannot load block at offset %d: %w: block of %d bytes", blk.offset, ErrCorrupt, len(data))
+			return fmt.Errorf("cannot load block at offset %d: %w: invalid block size of %d bytes",
+				blk.offset, ErrCorrupt, len(data))
 		}
 		b.Buf = data[:len(data):len(data)]
 		return nil

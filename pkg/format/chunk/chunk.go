@@ -34,7 +34,7 @@ var (
 	// ErrChecksum is returned when bytes differ from their checksum. It is an ErrCorrupt too.
 	ErrChecksum = fmt.Errorf("%w: checksum mismatch", ErrCorrupt)
 	// ErrForeign is returned when a valid chunk does not match its key.
-	ErrForeign = errors.New("chunk does not match its key")
+	ErrForeign = errors.New("the content of the chunk does not match its key")
 	// ErrEmpty is returned when a chunk without entries is to be written.
 	ErrEmpty = errors.New("chunk has no entries")
 	// ErrTooLarge is returned when an entry would not fit into a block.

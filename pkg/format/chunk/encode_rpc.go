@@ -106,7 +106,7 @@ func transferTables(c *Chunk) (tables [][]string, of []int, err error) {
 func OpenTransfer(b []byte) (*Chunk, error) {
 	r := transferReader{decbuf.Buf{B: b}}
 	if v := r.Byte(); v != transferVersion {
-		return nil, fmt.Errorf("%w: unsupported transfer version %d", ErrCorrupt, v)
+		return nil, fmt.Errorf("%w: unsupported chunk transfer version %d", ErrCorrupt, v)
 	}
 	tables := make([]*Symbols, r.Count(1))
 	for i := range tables {
@@ -122,7 +122,7 @@ func OpenTransfer(b []byte) (*Chunk, error) {
 		c.Blocks = append(c.Blocks, r.block(tables))
 	}
 	if !r.Whole() {
-		return nil, fmt.Errorf("%w: invalid transfer size of %d bytes", ErrCorrupt, len(b))
+		return nil, fmt.Errorf("%w: invalid chunk transfer size of %d bytes", ErrCorrupt, len(b))
 	}
 	if len(tables) > 0 {
 		last := tables[len(tables)-1]

@@ -43,7 +43,7 @@ func ReadEntryWithMetadata(b []byte, pairs []model.Pair) (ts int64, line []byte,
 func ReadPairs(b []byte, pairs []model.Pair) (all []model.Pair, rest []byte, err error) {
 	n, size := binary.Uvarint(b)
 	if size <= 0 || n > uint64(len(b)) {
-		return pairs, b, fmt.Errorf("%w: bad number of pairs", ErrCorrupt)
+		return pairs, b, fmt.Errorf("%w: bad number of structured metadata pairs in an entry", ErrCorrupt)
 	}
 	rest = b[size:]
 	for ; n > 0; n-- {

@@ -65,7 +65,8 @@ func Marshal(c *Chunk, opts Options) ([]byte, model.ChunkRef, error) {
 		return nil, model.ChunkRef{}, err
 	}
 	if uint64(len(out)-length-4) > 1<<32-1 {
-		return nil, model.ChunkRef{}, fmt.Errorf("%w: chunk of %d bytes", ErrTooLarge, len(out))
+		return nil, model.ChunkRef{}, fmt.Errorf("%w: a chunk of %d bytes exceeds the size limit",
+			ErrTooLarge, len(out))
 	}
 	binary.BigEndian.PutUint32(out[length:], uint32(len(out)-length-4))
 	return out, model.ChunkRef{Tenant: h.Tenant, Fingerprint: h.Fingerprint, From: h.From, Through: h.Through, Checksum: Checksum(out)}, nil

@@ -45,7 +45,7 @@ func readPayload(p []byte) (layout, []Block, error) {
 func readLayout(p []byte) (layout, error) {
 	l := layout{enc: compress.Gzip}
 	if len(p) < 5 || binary.BigEndian.Uint32(p) != payloadMagic {
-		return l, fmt.Errorf("%w: no payload magic", ErrCorrupt)
+		return l, fmt.Errorf("%w: the chunk data does not begin with the expected magic number", ErrCorrupt)
 	}
 	l.version = p[4]
 	if l.version < Version1 || l.version > Version4 {
@@ -103,7 +103,7 @@ func (l *layout) readSections(p []byte) error {
 	}
 	count, n := binary.Uvarint(symbols)
 	if n <= 0 {
-		return fmt.Errorf("%w: bad number of symbols", ErrCorrupt)
+		return fmt.Errorf("%w: bad number of symbols in the chunk's symbol table", ErrCorrupt)
 	}
 	// The section's checksum is verified when it is decoded, or here if there is nothing to decode.
 	if count > 0 {
@@ -139,10 +139,11 @@ func readMetas(p []byte, l *layout) ([]Block, error) {
 		}
 		length := r.Uvarint()
 		if r.Failed() {
-			return nil, fmt.Errorf("%w: bad row of block %d", ErrCorrupt, i)
+			return nil, fmt.Errorf("%w: bad row of block %d in the chunk's block table", ErrCorrupt, i)
 		}
 		if offset > body || length > body || offset+length+4 > body || entries > MaxBlockBytes || size > MaxBlockBytes {
-			return nil, fmt.Errorf("%w: block %d has %d bytes (%d uncompressed, %d entries) at %d of %d", ErrCorrupt, i, length, size, entries, offset, body)
+			return nil, fmt.Errorf("%w: invalid size or position: block %d has %d bytes (%d uncompressed, %d "+
+				"entries) at offset %d of %d", ErrCorrupt, i, length, size, entries, offset, body)
 		}
 		end := offset + length
 		b.Entries, b.Size, b.offset = int(entries), int(size), int(offset)

@@ -87,7 +87,7 @@ func readSymbols(section []byte, sum uint32, enc compress.Encoding) ([]string, e
 	}
 	count, n := binary.Uvarint(section)
 	if n <= 0 {
-		return nil, fmt.Errorf("%w: bad number of symbols", ErrCorrupt)
+		return nil, fmt.Errorf("%w: bad number of symbols in the chunk's symbol table", ErrCorrupt)
 	}
 	if count == 0 {
 		return nil, nil

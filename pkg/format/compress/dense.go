@@ -26,7 +26,8 @@ func (e Encoding) AppendDense(dst, src []byte) ([]byte, error) {
 	// No checksum would reveal a fault of the encoder later, when the source is gone.
 	back, err := e.AppendDecompress(nil, out[len(dst):], len(src), len(src))
 	if err != nil || !bytes.Equal(back, src) {
-		return dst, errors.Join(errors.New("data compressed at zstd's best level failed verification"), err)
+		return dst, errors.Join(errors.New("chunk data compressed at zstd's best level failed verification: it does "+
+			"not decompress to the original"), err)
 	}
 	return out, nil
 }

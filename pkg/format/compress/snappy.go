@@ -104,7 +104,7 @@ func appendFrame(dst, body []byte, kind byte, room int) ([]byte, error) {
 		}
 	}
 	if n > snappyBlock {
-		return dst, errors.New("frame of more than 65536 bytes")
+		return dst, errors.New("Snappy frame is larger than the maximum of 65536 bytes")
 	}
 	if n > room {
 		return dst, ErrTooLarge
@@ -118,7 +118,7 @@ func appendFrame(dst, body []byte, kind byte, room int) ([]byte, error) {
 	} else if got, err := s2.Decode(out, body); err != nil {
 		return dst, err
 	} else if len(got) != n {
-		return dst, errors.New("frame of a wrong length")
+		return dst, errors.New("Snappy frame has the wrong length")
 	}
 	if snappySum(out) != sum {
 		return dst, errors.New("frame checksum mismatch")

@@ -28,7 +28,7 @@ const (
 )
 
 // ErrCorrupt is returned for bytes that violate FORMAT.md.
-var ErrCorrupt = errors.New("corrupt bundle of chunk copies")
+var ErrCorrupt = errors.New("corrupt file of packed small-chunk copies")
 
 // Row is the entry of a chunk in the directory of a bundle.
 type Row struct {
@@ -131,7 +131,7 @@ func Open(data []byte, tenant string) (*Directory, error) {
 	}
 	r := decbuf.Buf{B: data[:end]}
 	if string(r.Take(uint64(len(magic)))) != magic || r.Byte() != Version || string(r.Section()) != tenant {
-		return nil, fmt.Errorf("%w: it belongs to another version or tenant", ErrCorrupt)
+		return nil, fmt.Errorf("%w: the file belongs to another version or tenant", ErrCorrupt)
 	}
 	d := &Directory{}
 	d.readRows(&r, tenant)

@@ -102,7 +102,7 @@ func ParseChunkKeyOf(tenant string, key []byte) (ChunkName, error) {
 	case c.Layout != Nested && afterFingerprint != ':', afterFrom != ':', afterThrough != ':', afterSum != end, sum > math.MaxUint32:
 		return ChunkName{}, fmt.Errorf("%w %q: expected fingerprint, from, through and sum in hex", ErrChunkKey, string(key))
 	case c.Through < c.From:
-		return ChunkName{}, fmt.Errorf("%w %q: through is before from", ErrChunkKey, string(key))
+		return ChunkName{}, fmt.Errorf("%w %q: its end time is before its start time", ErrChunkKey, string(key))
 	}
 	return c, nil
 }

@@ -298,7 +298,7 @@ func (p *PeriodConfig) ParseRow(key, value []byte) (ParsedRow, error) {
 }
 
 var (
-	errShape  = errors.New("no hash and range")
+	errShape  = errors.New("the index row key lacks its hash and range parts")
 	errKind   = errors.New("unknown kind")
 	errHash   = errors.New("unexpected hash")
 	errSeries = errors.New("unexpected series id")

@@ -40,7 +40,7 @@ func (d *Decoder) Open(data []byte, ref model.ChunkRef) (*ChunkIndex, Layout, er
 		d.index.ids, data = data[size:], data[:size]
 	}
 	if len(data) != size {
-		return nil, *l, fmt.Errorf("%w: it has %d bytes instead of %d", ErrCorrupt, len(data), size)
+		return nil, *l, fmt.Errorf("%w: the skip index has %d bytes instead of %d", ErrCorrupt, len(data), size)
 	}
 
 	b := Bytes{Columns: data[l.Directory:l.Columns], Fields: l.groups.split(data[l.Filters:])}
@@ -91,7 +91,7 @@ func (d *Decoder) openHead(data []byte, ref model.ChunkRef) error {
 		return fmt.Errorf("%w: bad directory", ErrCorrupt)
 	}
 	if !d.layout.place(o, d.sums) {
-		return fmt.Errorf("%w: its parts exceed %d bytes", ErrCorrupt, math.MaxInt32)
+		return fmt.Errorf("%w: the sections of the skip index exceed %d bytes", ErrCorrupt, math.MaxInt32)
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (d *Decoder) attach(b *Bytes, parts Parts) (*ChunkIndex, error) {
 
 func (d *Decoder) attachColumns(rest []byte) error {
 	if want := d.layout.Columns - d.layout.Directory; len(rest) != want {
-		return fmt.Errorf("%w: columns of %d bytes instead of %d", ErrCorrupt, len(rest), want)
+		return fmt.Errorf("%w: the column section has %d bytes, expected %d", ErrCorrupt, len(rest), want)
 	}
 
 	for i, row := range d.sums {
@@ -168,7 +168,7 @@ func (d *Decoder) attachZones(b *Bytes, parts Parts) error {
 	for z := range parts.EachZone {
 		zone := b.Zones[z]
 		if len(zone) != size {
-			return fmt.Errorf("%w: zone of %d bytes instead of %d", ErrCorrupt, len(zone), size)
+			return fmt.Errorf("%w: a filter section has %d bytes, expected %d", ErrCorrupt, len(zone), size)
 		}
 		if size == 0 {
 			continue

@@ -165,7 +165,7 @@ func (s *storedFields) attach(b *Bytes, parts Parts) error {
 	for g := range parts.EachGroup {
 		part := b.Fields[g]
 		if len(part) != int(s.sizes[g]) {
-			return fmt.Errorf("%w: group of fields of %d bytes instead of %d", ErrCorrupt, len(part), s.sizes[g])
+			return fmt.Errorf("%w: a field section has %d bytes, expected %d", ErrCorrupt, len(part), s.sizes[g])
 		}
 		if len(part) == 0 {
 			continue

@@ -130,7 +130,7 @@ func (l IDLayout) appendPages(dst []byte, pages [][]byte) []byte {
 func (p *Bundle) eachInPage(number int, page []byte, fn func(row int, hash uint32)) error {
 	l, end := p.idLayout, len(page)-4
 	if len(page) != l.PageSize || end < 0 || sumOf(page[:end])^uint32(number) != binary.BigEndian.Uint32(page[end:]) {
-		return fmt.Errorf("%w: checksum mismatch in page %d of the IDs", ErrCorrupt, number)
+		return fmt.Errorf("%w: checksum mismatch in page %d of the ID lookup table", ErrCorrupt, number)
 	}
 
 	at := 0 // in bits
@@ -155,7 +155,7 @@ func (p *Bundle) eachInPage(number int, page []byte, fn func(row int, hash uint3
 			}
 		}
 		if bucket < last || at > 8*end {
-			return fmt.Errorf("%w: page %d of the IDs is truncated", ErrCorrupt, number)
+			return fmt.Errorf("%w: page %d of the ID lookup table is truncated", ErrCorrupt, number)
 		}
 	}
 	return nil

@@ -27,7 +27,7 @@ var (
 	// ErrDamaged is wrapped by the error for bytes that are no whole snapshot.
 	ErrDamaged = errors.New("the snapshot is damaged")
 	// ErrVersion is wrapped by the error for a format that this release does not know.
-	ErrVersion = errors.New("it was written by a later release of logstore; use that release")
+	ErrVersion = errors.New("the snapshot was written by a later release of logstore; use that release")
 )
 
 // Snapshot is the content of a store at one backup.
@@ -125,11 +125,11 @@ func decode(object []byte, each func(Chunk)) (*Snapshot, error) {
 	err = json.Unmarshal(header, s)
 	switch {
 	case s.Version > Version: // Its fields may have other types, so this comes before the error.
-		return nil, fmt.Errorf("it has version %d: %w", s.Version, ErrVersion)
+		return nil, fmt.Errorf("the snapshot has version %d: %w", s.Version, ErrVersion)
 	case err != nil:
 		return nil, err
 	case s.Version != Version:
-		return nil, errors.New("it has no version")
+		return nil, errors.New("the snapshot has no version")
 	}
 
 	tenant := ""

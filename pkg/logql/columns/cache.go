@@ -30,7 +30,7 @@ type Config struct {
 // Validate returns an error for invalid settings.
 func (c Config) Validate() error {
 	if c.DiskBytes < 0 || c.MemoryBytes < 0 || c.QueueBytes < 0 {
-		return errors.New("sizes must not be negative")
+		return errors.New("column cache sizes must not be negative")
 	}
 	return nil
 }

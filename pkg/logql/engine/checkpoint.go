@@ -22,7 +22,7 @@ type Checkpoint struct {
 }
 
 // errCheckpoint makes runMetric evaluate its expression again, for fewer steps. No scan is repeated.
-var errCheckpoint = errors.New("the query has reached its checkpoint")
+var errCheckpoint = errors.New("internal signal: the metric query is evaluated again with fewer steps")
 
 // LeastRun returns the shortest time range that is worth a run of its own. Each run reads once more the time by which
 // the windows of neighbouring steps overlap.

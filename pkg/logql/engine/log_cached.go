@@ -134,7 +134,8 @@ func (r *logRun) dropServed(item *logItem, plan *blockplan.Plan) error {
 	if !slices.Equal(served.Bounds, boundsOf(plan.Index, plan.Opened)) {
 		key, _ := r.cache.storedKey(item)
 		r.q.blocks.Forget(&key)
-		return fmt.Errorf("%w: another copy of its chunk has different blocks", blockcache.ErrUnusable)
+		return fmt.Errorf("%w: the cached data came from a copy of the chunk with a different block layout",
+			blockcache.ErrUnusable)
 	}
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s blockplan.Step) bool { return served.Has(s.Number) })
 	return nil

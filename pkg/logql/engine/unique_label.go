@@ -41,7 +41,7 @@ const (
 )
 
 // errNotUnique ends a scan in which two samples may belong to one series.
-var errNotUnique = errors.New("the label is not unique to each line")
+var errNotUnique = errors.New("cannot use the fast path for this query: the label is not unique to each line")
 
 // mayUseUniqueLabel reports whether a plan is a nested aggregation in which a series of one sample has the value of
 // that sample, but for the division of a rate.

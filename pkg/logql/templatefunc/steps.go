@@ -23,8 +23,8 @@ const (
 )
 
 var (
-	errSteps = errors.New("the template takes too many steps")
-	errEnded = errors.New("the query has ended")
+	errSteps = errors.New("the template takes too many steps: simplify its loops")
+	errEnded = errors.New("template execution stopped because the query has ended")
 )
 
 // The functions that are called; they are no part of LogQL.

@@ -54,10 +54,11 @@ func (o *objectBody) cut(offset, length int64) ([]byte, error) {
 		return nil, fmt.Errorf("%w: unknown Content-Range %q", objstore.ErrCorrupt, o.part)
 	}
 	if o.isStamped && size != o.stamp.size {
-		return nil, fmt.Errorf("%w: it has %d bytes, want %d", objstore.ErrCorrupt, size, o.stamp.size)
+		return nil, fmt.Errorf("%w: the object has %d bytes, expected %d", objstore.ErrCorrupt, size, o.stamp.size)
 	}
 	if want := objstore.ClipRange(offset, length, size); first != offset || int64(len(body)) != want {
-		return nil, fmt.Errorf("%w: got %d bytes from %d of %d, want %d from %d", objstore.ErrTruncated, len(body), first, size, want, offset)
+		return nil, fmt.Errorf("%w: got %d bytes from offset %d of %d, but requested %d bytes from offset %d",
+			objstore.ErrTruncated, len(body), first, size, want, offset)
 	}
 	if int64(len(body)) == size {
 		return o.whole()

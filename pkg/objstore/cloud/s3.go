@@ -133,7 +133,8 @@ func (b *s3Bucket) statObject(ctx context.Context, key string) (objstore.ObjectI
 	}
 	size := aws.ToInt64(out.ContentLength)
 	if s, ok := parseStamp(out.Metadata); ok && s.size != size {
-		return objstore.ObjectInfo{}, fmt.Errorf("%w: it has %d bytes, want %d", objstore.ErrCorrupt, size, s.size)
+		return objstore.ObjectInfo{}, fmt.Errorf("%w: the object has %d bytes, expected %d",
+			objstore.ErrCorrupt, size, s.size)
 	}
 	return objstore.ObjectInfo{Key: key, Size: size, ModTime: aws.ToTime(out.LastModified)}, nil
 }

@@ -55,8 +55,8 @@ func (c S3Config) resolve() (s3Endpoint, error) {
 	}
 	// Other servers get a region, too, so that setting does not show that the keys are meant for AWS.
 	if hasKeys && cmp.Or(u.Host, u.Region, c.Endpoint) == "" {
-		return s3Endpoint{}, fmt.Errorf("%w: it has keys, but no host and no region: add one after the @, or set "+
-			"endpoint", ErrBadS3URL)
+		return s3Endpoint{}, fmt.Errorf("%w: the URL has keys, but no host and no region: add one after the @, "+
+			"or set endpoint", ErrBadS3URL)
 	}
 	t := s3Endpoint{region: c.Region, buckets: c.BucketNames}
 	if err := t.setCredentials(c, u); err != nil {

@@ -141,7 +141,8 @@ func (s *survey) moveWouldLoseItems() error {
 	}
 	for key, item := range to.items {
 		if own, ok := from.items[key]; !ok || !bytes.Equal(own.Body, item.Body) {
-			return fmt.Errorf("the state is in %s, but %s has state of its own", from.Name(), to.Name())
+			return fmt.Errorf("conflicting copies of delete requests, rules or saved queries: the state is in %s, "+
+				"but %s has state of its own", from.Name(), to.Name())
 		}
 	}
 	return nil
@@ -149,7 +150,8 @@ func (s *survey) moveWouldLoseItems() error {
 
 func (s *survey) otherIsUnreadable() error {
 	if f := s.find(func(f *finding) bool { return f.err != nil }); f != nil {
-		return fmt.Errorf("the state may be in another store: %w", f.err)
+		return fmt.Errorf("cannot locate delete requests, rules or saved queries: the state may be in "+
+			"another store: %w", f.err)
 	}
 	return nil
 }
@@ -165,11 +167,14 @@ func (s *survey) homeIsMissing() error {
 	case f == nil:
 		return nil
 	case f.State == stateArriving:
-		return fmt.Errorf("a move to %s has begun in a store that the configuration does not define", f.Name())
+		return fmt.Errorf("cannot locate delete requests, rules or saved queries: a move to %s has begun in a store "+
+			"that the configuration does not define", f.Name())
 	case s.named(f.To) == nil:
-		return fmt.Errorf("the state is in %s, which the configuration does not define", f.To)
+		return fmt.Errorf("cannot locate delete requests, rules or saved queries: the state is in %s, which the "+
+			"configuration does not define", f.To)
 	}
-	return fmt.Errorf("the state was moved to %s, but that store has no state for this cluster", f.To)
+	return fmt.Errorf("cannot locate delete requests, rules or saved queries: the state was moved to %s, but that "+
+		"store has no state for this cluster", f.To)
 }
 
 // ownerIsUnknown applies if another store is a home that this installation may have had under another cluster label.
@@ -185,7 +190,8 @@ func (s *survey) ownerIsUnknown() error {
 // they may have been removed from the configured store since.
 func (s *survey) itemsHaveNoRecord() error {
 	if f := s.find(func(f *finding) bool { return len(f.items) > 0 }); f != nil && f != s.configured {
-		return fmt.Errorf("%s has no state, but %s has state that may be outdated", s.configured.Name(), f.Name())
+		return fmt.Errorf("%s has no state, but %s has state (delete requests, rules or saved queries) that "+
+			"may be outdated", s.configured.Name(), f.Name())
 	}
 	return nil
 }

@@ -15,10 +15,12 @@ import (
 	"logstore/pkg/objstore"
 )
 
-var pointCarried = failpoint.New("home/carried", "state was copied to its new home, whose record does not say so yet")
+var pointCarried = failpoint.New("home/carried",
+	"state (such as rules) is copied to a new bucket, but the move is not yet recorded")
 
 // errOvertaken ends a move that another member has finished.
-var errOvertaken = fmt.Errorf("%w: one of them has already moved the state", errWaiting)
+var errOvertaken = fmt.Errorf("%w: another member has already moved the state (delete requests, rules "+
+	"or saved queries)", errWaiting)
 
 // move carries the state to the configured store. doc.go has the steps. If a move from the configured store was
 // interrupted, the state only stays there.

@@ -82,7 +82,7 @@ func (h *Home) mayMove(ctx context.Context, from *finding) error {
 		case v.Stores[0] != h.configured().Name():
 			return errors.New("all members have the same configuration")
 		case v.Store == from.Name() && v.Member < h.cfg.Member:
-			return fmt.Errorf("%s has moved it", v.Member)
+			return fmt.Errorf("member %s has moved the state to the configured store", v.Member)
 		}
 	}
 	return nil

@@ -99,14 +99,16 @@ func (h *Home) step(ctx context.Context) error {
 			return fmt.Errorf("%w: the state stays in %s until %w", errWaiting, from.Name(), err)
 		}
 		if err := h.move(ctx, from, s.configured); err != nil {
-			return fmt.Errorf("cannot move the state from %s: %w", from.Name(), err)
+			return fmt.Errorf("cannot move the state (delete requests, rules or saved queries) from %s: %w",
+				from.Name(), err)
 		}
 		s, todo = h.locate(ctx)
 		h.ask(ctx, true)
 	}
 	if todo == add {
 		if err := h.addRemainder(ctx, s); err != nil {
-			return fmt.Errorf("cannot move the state from %s: %w", s.remainder.Name(), err)
+			return fmt.Errorf("cannot move the state (delete requests, rules or saved queries) from %s: %w",
+				s.remainder.Name(), err)
 		}
 		s, todo = h.locate(ctx)
 		h.ask(ctx, true)

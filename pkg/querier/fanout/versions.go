@@ -36,7 +36,8 @@ type DataVersions struct {
 	memory memoryHoldings
 }
 
-var errInterval = errors.New("an interval must be 16 bytes long")
+var errInterval = errors.New("invalid cache version request from a member: the encoded time range must be " +
+	"16 bytes long")
 
 var intervalCodec = cluster.Codec[model.Interval]{
 	Encode: func(i model.Interval) ([]byte, error) {
@@ -68,7 +69,7 @@ func (w *DataVersions) own(ctx context.Context, span model.Interval) (dataversio
 }
 
 // errUnsettled keeps a query from using and filling the cache.
-var errUnsettled = errors.New("members that do not answer may have stored entries")
+var errUnsettled = errors.New("the results cache cannot be used: members that do not answer may have stored entries")
 
 // Of returns the write counters for an interval of each member that answers. It fails unless an answer without the
 // other members may be cached: the same holds for using a cached one.

@@ -102,7 +102,8 @@ func (d *Delivery) validate() error {
 	hours := d.allHours()
 	invalid := func(s Span) bool { return s[0] >= s[1] || s[0] < -maxHour || s[1] > maxHour }
 	if !validID(d.ID) || len(d.Streams) != filterBytes || len(hours) == 0 || slices.ContainsFunc(hours, invalid) {
-		return errors.New("a record of uploaded lines has no valid id, streams or hours")
+		return errors.New("the record of which bucket received a member's lines has an invalid ID, stream list " +
+			"or time range")
 	}
 	return nil
 }
@@ -112,7 +113,7 @@ func decode(text []byte, v any, version *int) error {
 	if err := json.Unmarshal(text, v); err != nil || *version == formatVersion {
 		return err
 	}
-	return fmt.Errorf("its version is %d, expected %d", *version, formatVersion)
+	return fmt.Errorf("unsupported file format: its version is %d, expected %d", *version, formatVersion)
 }
 
 func parseReceipt(text []byte) (*Receipt, error) {
@@ -138,7 +139,7 @@ func parseFile(text []byte) (file, error) {
 	}
 	for _, d := range f.Deliveries {
 		if d == nil {
-			return file{}, errors.New("a record of uploaded lines is null")
+			return file{}, errors.New("the record of which bucket received a member's lines is empty (null)")
 		}
 		if err := d.validate(); err != nil {
 			return file{}, err

@@ -315,7 +315,8 @@ func (t *Tracker) save() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err != nil && !t.saveFailed {
-		t.deps.Log.Warn("cannot save which bucket has the lines, a change of the bucket may not be noticed", "err", err)
+		t.deps.Log.Warn("cannot save the record of which bucket received this member's lines; a later change of "+
+			"bucket may go undetected", "err", err)
 	}
 	t.changed, t.saveFailed = t.changed || err != nil, err != nil
 }

@@ -33,7 +33,7 @@ func flushMembers(ctx context.Context, o *cli.IO, flags *client.Flags) error {
 		err = json.Unmarshal(body, &ring)
 	}
 	if err == nil && len(ring.Members) == 0 {
-		err = errors.New("its ring is empty")
+		err = errors.New("the store reports no members in its ring")
 	}
 	if err != nil {
 		return fmt.Errorf("cannot ask the store at -addr for its members: %w", err)
@@ -68,7 +68,8 @@ func flush(ctx context.Context, member *client.Client) error {
 // flushMember flushes the member at a host of the ring, with the scheme, the path and the credentials of -addr.
 func flushMember(ctx context.Context, o *cli.IO, flags *client.Flags, addr, id, host string) error {
 	if host == "" {
-		return errors.New("the ring does not have its HTTP address; flush it yourself, and leave out -addr")
+		return errors.New("the member's HTTP address is not in the ring; send POST /flush to each member yourself, " +
+			"then run the backup without -addr")
 	}
 	address, err := url.Parse(client.WithScheme(addr))
 	if err != nil {

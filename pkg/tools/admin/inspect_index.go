@@ -172,7 +172,7 @@ func (in *indexInspector) local(path string) error {
 }
 
 // errLatest ends a scan that has found the schema.
-var errLatest = errors.New("the rows are those of the latest schema")
+var errLatest = errors.New("scan stopped early: the index rows use the latest schema version")
 
 // periodOf returns the default period, or the same with schema v9 if the file has no row of a series or label in the form of
 // later schemas, but others: nothing but the configuration, which is not read here, names the schema of a file.

@@ -138,7 +138,8 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 		return out, removeDamaged(ctx, b, old, listing, out)
 	}
 	if len(out.Skipped) > 0 {
-		return out, fmt.Errorf("%s could not be read: the old files are kept", plural(int64(len(out.Skipped)), "chunk"))
+		return out, fmt.Errorf("%s could not be read: the old index files are kept",
+			plural(int64(len(out.Skipped)), "chunk"))
 	}
 	for i := range old {
 		for _, f := range old[i].Files {

@@ -178,7 +178,8 @@ func (r *reclaiming) run(ctx context.Context, o *cli.IO) (*rebuilt, error) {
 	case err != nil:
 		return out, err
 	case len(out.Skipped) > 0:
-		o.Notef("the warning stays, because not all chunks could be read: try again, or clear it with -give-up")
+		o.Notef("not all chunks could be read, so the store keeps warning about lines in another bucket: run reclaim " +
+			"again, or use -give-up to clear the warning without recovering the lines")
 		return out, nil
 	}
 	return out, r.to.settle(ctx, r.strays, deliveries.Reclaimed)

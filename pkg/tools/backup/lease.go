@@ -130,7 +130,8 @@ func (l *lease) check() error {
 	if max(time.Since(l.renewed), time.Since(l.renewed.Round(0))) < leaseTTL/2 {
 		return nil
 	}
-	return fmt.Errorf("cannot renew the lease in %s for %s, so another run may have begun: run the backup again",
+	return fmt.Errorf("cannot renew the lease (the backup's lock file) in %s for %s, so another run may have begun: "+
+		"run the backup again",
 		l.set.Name(), leaseTTL/2)
 }
 
@@ -158,13 +159,14 @@ func (l *lease) rivals(ctx context.Context, suffix string) (rivals []rival, err 
 			return nil
 		})
 		if err == nil && own.Key == "" {
-			err = errors.New("the lease of this backup run is missing from the listing")
+			err = errors.New("this backup wrote its lock file, but the destination does not list the file; run " +
+				"the backup again")
 			if time.Since(began) < leaseTTL/2 {
 				err = backoff.Sleep(ctx, leasePoll)
 			}
 		}
 		if err != nil {
-			return nil, fmt.Errorf("cannot look for other runs in %s: %w", l.set.Name(), err)
+			return nil, fmt.Errorf("cannot look for other running backups or restores in %s: %w", l.set.Name(), err)
 		}
 	}
 
@@ -255,7 +257,7 @@ func (s *Set) isIdle(ctx context.Context) bool {
 		if !isLease(info.Key) || time.Since(info.ModTime) > time.Hour || r.hasEnded(ctx, s) {
 			return nil
 		}
-		return errors.New("a lease is held")
+		return errors.New("another run holds a lock on the backup")
 	})
 	return err == nil
 }

@@ -197,7 +197,7 @@ func replaces(added []*entry, old *entry) bool {
 }
 
 // errLacking ends the reading of chunks at the first lost line.
-var errLacking = errors.New("a line is lacking")
+var errLacking = errors.New("a line of the previous snapshot is missing from the store")
 
 // lacksLines reports whether the chunks that are gone have a line that no present chunk has, and no filter deletes.
 func (c *comparison) lacksLines(

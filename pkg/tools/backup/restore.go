@@ -275,7 +275,7 @@ func (r *restoreRun) writeReceipts(ctx context.Context) error {
 	// The receipts get other names of buckets, because CopyTo skips a destination with the name of the source.
 	var byBucket map[string][]deliveries.Receipt
 	if err := json.Unmarshal(r.snap.Receipts, &byBucket); err != nil && r.snap.Receipts != nil {
-		return fmt.Errorf("cannot read the upload receipts of the snapshot: %w", err)
+		return fmt.Errorf("cannot read the snapshot's records of which bucket received which lines: %w", err)
 	}
 	all := fsck.Receipts{ByDay: map[int64]string{}, ByBucket: map[string][]deliveries.Receipt{}}
 	for day, name := range r.snap.Days {

@@ -61,7 +61,7 @@ func (r *restoreRun) reviewRequests(ctx context.Context, later []string) error {
 			requests, err = deletes.RequestsIn(itemsOf(snap, fsck.DeletesKind))
 		}
 		if err != nil {
-			r.Notef("%v; its delete requests are not listed", err)
+			r.Notef("%v; the delete requests of that snapshot are not listed", err)
 			continue
 		}
 		for i := range requests {

@@ -174,7 +174,7 @@ func (c *lifecycleCheck) mayHaveChunks(ctx context.Context, prefix string) bool 
 		return false
 	}
 
-	errForeign := errors.New("the first object is not a chunk")
+	errForeign := errors.New("the first object found under this prefix of the bucket is not a chunk")
 	err := c.bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		if _, err := (store.ObjectStore{ChunkDelimiter: c.where.ChunkDelimiter()}).ParseChunkKey(o.Key); err != nil {
 			return errForeign

@@ -268,7 +268,7 @@ func (r *Result) tryBucket(
 			found := false
 			err := b.List(ctx, key, func(o objstore.ObjectInfo) error { found = found || o.Key == key; return nil })
 			if err == nil && !found {
-				err = errors.New("the object that was written is not listed")
+				err = errors.New("the test object that was written is not listed by the bucket")
 			}
 			return err
 		}},

@@ -128,7 +128,7 @@ func (q *query) fetchPart(
 	unfinished := path + ".tmp"
 	file, err := os.Create(filepath.Clean(unfinished))
 	if err != nil {
-		return 0, "", fmt.Errorf("cannot write a part: %w", err)
+		return 0, "", fmt.Errorf("cannot write a part file of the download: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -154,10 +154,10 @@ func (q *query) fetchPart(
 		written, outdated = outdated, written
 	}
 	if err := os.Remove(outdated); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return 0, "", fmt.Errorf("cannot replace a part: %w", err)
+		return 0, "", fmt.Errorf("cannot replace a part file of the download: %w", err)
 	}
 	if err := os.Rename(unfinished, written); err != nil {
-		return 0, "", fmt.Errorf("cannot write a part: %w", err)
+		return 0, "", fmt.Errorf("cannot write a part file of the download: %w", err)
 	}
 	return p.count, written, nil
 }
@@ -166,7 +166,7 @@ func (q *query) fetchPart(
 func (q *query) mergePart(console *cli.IO, path string) error {
 	file, err := os.Open(filepath.Clean(path))
 	if err != nil {
-		return fmt.Errorf("cannot merge the parts: %w", err)
+		return fmt.Errorf("cannot merge the downloaded part files: %w", err)
 	}
 	_, err = io.Copy(console.Stdout, bufio.NewReader(file))
 	if err = errors.Join(err, file.Close()); err != nil {

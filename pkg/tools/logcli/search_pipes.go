@@ -94,7 +94,7 @@ func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text s
 		return err
 	}
 	if result.Cut && len(result.Rows)+len(result.Entries) == r.Limit && !q.quiet {
-		io.Notef("stopped at -limit=%d, and there are more; -limit=0 writes all", r.Limit)
+		io.Notef("stopped at -limit=%d, and there are more results; -limit=0 writes all", r.Limit)
 	}
 	return q.check(found)
 }

@@ -233,7 +233,7 @@ func (s *journalScanner) read(ctx context.Context, file *journalFile) error {
 	return s.program.readFile(ctx, file, formatCursor(file.sequence(), p.Number+1), func(e Entry) error {
 		_, number := parseCursor(e.cursor)
 		if number == 0 {
-			return fmt.Errorf("the cursor %q has no sequence number", e.cursor)
+			return fmt.Errorf("the journal cursor %q has no sequence number", e.cursor)
 		} else if number <= p.Number {
 			return nil
 		}

@@ -335,7 +335,7 @@ func (p *chunkPlan) factsOfExtra(
 	if !f.isSharedObject {
 		_, err := source.Bucket.Stat(ctx, source.ChunkKey(p.From.NameOf(name.ChunkRef)))
 		if err != nil && !errors.Is(err, objstore.ErrNotFound) {
-			return f, newRequest, fmt.Errorf("cannot look for chunk %s: %w", name.Key(), err)
+			return f, newRequest, fmt.Errorf("cannot check whether chunk %s exists: %w", name.Key(), err)
 		}
 		f.sourceHasObject = err == nil
 	}

@@ -52,7 +52,7 @@ var (
 	// ErrUnknownPast means that the run needs Config.Deleted.
 	ErrUnknownPast = errors.New("nothing was written")
 	// ErrUnknownOrigin means that the run needs Config.KeepMatching.
-	ErrUnknownOrigin = errors.New("they were not removed")
+	ErrUnknownOrigin = errors.New("those lines were not removed")
 )
 
 // Plan is what a run has decided.

@@ -27,8 +27,8 @@ type positionsFile struct {
 	room int
 }
 
-var errPositionsInUse = errors.New("another push -follow is using it: stop that process, or choose another " +
-	"file with -positions")
+var errPositionsInUse = errors.New("another push -follow is using it as its positions file: stop that process, or " +
+	"choose another file with -positions")
 
 func lockPositions(path string) (*positionsFile, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

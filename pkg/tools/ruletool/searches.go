@@ -77,7 +77,7 @@ func storedQueries(ctx context.Context, io *cli.IO, c *client.Client) (all []sto
 	for _, path := range []string{"/prometheus/api/v1/rules", "/logstore/api/v1/saved_queries"} {
 		body, _, err := c.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
 		if refused, ok := errors.AsType[*client.StatusError](err); ok && refused.Status == http.StatusNotFound {
-			io.Notef("not checked, because the store does not serve it: %s", path)
+			io.Notef("skipped checking the queries at %s, because the store does not serve this endpoint", path)
 			continue
 		}
 		if err == nil {
