@@ -75,7 +75,7 @@ func (r *backupResult) write(o *cli.IO, asJSON bool) error {
 // describeRotation adds what has left the backup, and what has not.
 func (r *backupResult) describeRotation(out *text) {
 	out.count(int64(len(r.RemovedSnapshots)), "old snapshot", "removed")
-	out.count(int64(r.RemovedChunks), "chunk", "removed (no longer in any snapshot)")
+	out.count(int64(r.RemovedChunks), "chunk", "removed that no snapshot needs")
 	out.lostDays(r.Lost)
 	for _, day := range r.GivenUp {
 		fmt.Fprintf(out, "given up: %s of tenant %s\n", day.Day, day.Tenant)

@@ -91,14 +91,13 @@ func writeReportText(o *cli.IO, r *fsck.Report) error {
 		plural(int64(r.Chunks), "object"), bytesize.FormatIEC(r.ChunkBytes), r.Entries)
 	out.count(int64(r.Young), "chunk", "not indexed yet, younger than -grace")
 	out.count(int64(r.Leaving), "chunk", "about to be removed: taken out of the index by retention, a delete request or a merge")
-	out.count(int64(r.Redundant), "chunk",
-		"not indexed, but harmless: left by a crash, with all entries deleted or stored in other chunks")
+	out.count(int64(r.Redundant), "chunk", "not indexed, whose entries are all in others or deleted: left by a crash, and harmless")
 	if r.Bundles > 0 {
 		fmt.Fprintf(&out, "%s with a skip index, in %s (%s)\n", plural(int64(r.Described), "chunk"), plural(int64(r.Bundles), "bundle"), bytesize.FormatIEC(r.BundleBytes))
 	}
 	out.count(int64(r.Strays), "sidecar", "of an older version: never read, and removed by the compactor")
 	out.count(int64(r.Own), "object", "of logstore's own: locks, manifests, delete requests")
-	out.count(int64(r.Others), "other object", "not part of the store's data")
+	out.count(int64(r.Others), "other object", "no part of the store's data")
 	if r.ProblemsAll == 0 {
 		out.WriteString("no problem found\n")
 	}
