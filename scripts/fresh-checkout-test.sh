@@ -37,7 +37,7 @@ common: {path_prefix: /tmp/own, replication_factor: 1, ring: {kvstore: {store: i
 YAML
 END
 	printf '%s &\n' "$(grep '^bin/logstore -config.file=' "$work/checkout/README.md")"
-	echo 'until curl -sf -m 5 http://localhost:3200/ready; do kill -0 $! || exit 1; sleep 0.2; done'
+	echo 'until curl -sf -m 5 http://localhost:3101/ready; do kill -0 $! || exit 1; sleep 0.2; done'
 } >"$work/pages/README-own-configuration.sh"
 cat >"$work/pages/all" <<'END'
 set -e
