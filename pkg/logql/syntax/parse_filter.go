@@ -140,7 +140,8 @@ func (p *parser) parseComparison(name token) (LabelFilter, error) {
 		}
 		filter.Conversion, filter.Value, filter.Text = "bytes", float64(t.bytes), bytesText(t.bytes)
 	case tokString:
-		return nil, p.fail(opToken, "a string cannot stand behind "+opToken.text, "use =, !=, =~ or !~, or leave out the quotes")
+		return nil, p.fail(opToken, "a string cannot be compared with "+opToken.text,
+			"use =, !=, =~ or !~, or remove the quotes")
 	default:
 		return nil, p.unexpected("a string", "number", "duration", "size", "ip()")
 	}
