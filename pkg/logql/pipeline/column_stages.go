@@ -71,6 +71,9 @@ func formatsLabels(stages []syntax.Stage) bool {
 
 // Covers reports whether the pipeline over columns has the results of the lines for a block of a stream.
 func (c *Columnar) Covers(stream labels.Labels, b *skipindex.Block) bool {
+	if !c.copied.holdIn(b) {
+		return false
+	}
 	// The field of a folded column would get the suffix of parsed labels, and so be a part of the result.
 	for i := 0; c.keepsFields && i < len(c.Columns); i++ {
 		if spec := &c.Columns[i]; spec.folded && stream.Has(spec.field) {

@@ -38,6 +38,7 @@ type Columnar struct {
 	// hints have the stages that run over columns, and templates are those of all line_format stages.
 	hints     hints
 	templates [][]templatefunc.Segment
+	copied    copiedFields
 	// keepsFields is set if each field of the parsers may become a label of the result.
 	keepsFields bool
 	// sources extract columns: parsers, and nil for the line filters.
@@ -116,11 +117,12 @@ func (p *Pipeline) Columnar() *Columnar {
 	over := *p
 	over.leading, over.stages, over.guards = filterSet{}, nil, nil
 	stages, templates := p.columnStages()
+	stages, copied := withoutCopies(stages)
 	h, err := p.newHints(stages, p.hints.final, p.hints.unwrap)
 	if err != nil {
 		return nil
 	}
-	c := &Columnar{Unwrapped: -1, Unique: -1, from: p, over: &over, hints: h, templates: templates}
+	c := &Columnar{Unwrapped: -1, Unique: -1, from: p, over: &over, hints: h, templates: templates, copied: copied}
 	c.addFilters()
 	c.addSearches()
 	for i, st := range stages {

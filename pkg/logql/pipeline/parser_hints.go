@@ -164,6 +164,8 @@ func (h *hints) forStage(i int) parserHints {
 // knowsLabels reports whether the required labels are a list.
 func (h *hints) knowsLabels() bool { return h.grouped && !h.required.all }
 
+func (h *hints) needsNoLabel() bool { return h.knowsLabels() && len(h.required.names) == 0 }
+
 // enough returns the number of labels after which parsers need not read on, 0 if they must: a label that was found and
 // removed can be found again. Parsers never find the labels of errors, so that queries that read errors get all of
 // them.

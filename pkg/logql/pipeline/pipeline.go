@@ -160,6 +160,10 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 			}
 			continue
 		}
+		// If the query needs no label and no stage has run, there is neither a label nor an error to drop.
+		if _, drops := st.(*syntax.Drop); drops && p.stages == nil && hints.needsNoLabel() && !namedLabelsSwitch.Off() {
+			continue
+		}
 		var h parserHints
 		if _, isLabelFormat := st.(*syntax.LabelFormat); isLabelFormat || parses(st) {
 			h = hints.forStage(i)

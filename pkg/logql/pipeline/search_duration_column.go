@@ -71,7 +71,8 @@ func latencyIn(value string) (l logline.Latency) {
 func (e *entryReader) columnLatency(s logline.Statement) (l logline.Latency, known bool) {
 	value := e.column(durationQuestion).Text
 	isStored := value == "" || value[0] != latencyMark
-	if value == unread || (isStored && e.isExempt()) || (value == "" && e.outline().status() != "") {
+	restsOnParser := isStored || e.columns.copied.labels != nil
+	if value == unread || (restsOnParser && e.isExempt()) || (value == "" && e.outline().status() != "") {
 		return l, false
 	}
 
