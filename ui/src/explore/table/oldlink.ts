@@ -20,7 +20,8 @@ export function upgradeLink(terms: string[], log: string, fields: Field[]) {
     // stage gives the field a name of its own.
     const { name, sources } = field;
     const parsers = sources.filter((from) => ['json', 'logfmt', 'access'].includes(from));
-    const isShared = ['level', 'duration'].includes(name) || fields.some((f) => f !== field && f.name === name);
+    const isShared =
+      ['level', 'severity', 'service', 'duration'].includes(name) || fields.some((f) => f !== field && f.name === name);
     if (!isShared || !parsers.length) {
       terms = reading(terms, field);
       return pipeName(field);
