@@ -52,6 +52,7 @@ func TestSearchWithPipes(t *testing.T) {
 	require.Equal(t, "n,who\n1499,\"a,\"\"b\"\n1498,007\n",
 		sh.ok("search", "-o=csv", `{service_name="api"} | json | sort n desc | head 2 | fields n, who`))
 	require.Equal(t, "  n  who\n500  007\n", sh.ok("search", "* | stats count() n by who | head 1 | fields n, who"))
+	require.Equal(t, "x\n\"\"\n\"\"\n", sh.ok("search", "-o=csv", "* | head 2 | fields x"))
 	require.Contains(t, sh.run("search", "-limit=5", "* | fields n").stderr, "stopped at -limit=5")
 	require.Contains(t, sh.ok("search", "-json", "-z=Asia/Kolkata", "* | top _time:1d"), `T00:00:00+05:30"`)
 

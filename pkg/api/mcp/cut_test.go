@@ -71,7 +71,7 @@ func TestFilterMakesNoOutage(t *testing.T) {
 	for _, query := range []string{"level:error", "-served", `{stream="err"}`, `{service_name=~".+"} |= "cannot"`} {
 		text := s.text("changed", args{"query": query})
 		require.Contains(t, text,
-		`"cart" stopped: the lines that match the query, but the service kept logging until 08:59`)
+			`"cart" stopped: the lines that match the query, but the service kept logging until 08:59`)
 		require.Contains(t, text, `"mail" silent: all lines`)
 	}
 	require.NotContains(t, s.text("changed", args{"query": "stock OR send"}), "silent")

@@ -87,7 +87,8 @@ var (
 		"from source", "To choose a service, write service:NAME.",
 	)
 	// likeArguments matches the text after such a word, unless it is prose.
-	likeArguments = regexp.MustCompile(`^(?:[@(]|[\w.]+\s*[=!<>(,]|[^|\s]+\s+\|\s)`)
+	likeArguments = regexp.MustCompile(
+		`^(?:[@(]|[\w.]+\s*[=!<>(,]|[^|\s]+\s+(?:\|\s|(?i:(?:not\s+)?(?:like|in))\s*["'/(\[]))`)
 )
 
 func (p *parser) remark(at Span, instead, note string) {

@@ -96,7 +96,7 @@ func (s *Search) RefusePipes() *Error {
 	return &Error{
 		Offset:  s.Pipes.Written[0].From,
 		Message: "pipes are not allowed here",
-		Hint:    "remove them, or use logstore search, which also prints the LogQL of each column",
+		Hint:    "remove them, or use a current logstore search, which also prints the LogQL of each column",
 	}
 }
 

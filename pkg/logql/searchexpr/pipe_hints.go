@@ -80,14 +80,27 @@ func unknown(what, name string) string {
 }
 
 // foreignInterval matches what remains of span=1h, timestamp:1h or hour = BUCKET(@timestamp, 1 hour).
-var foreignInterval = regexp.MustCompile(`(?i)^(?:span\s*=|offset\s|:\d+[smhdw]\b|(?:=\s*\w+)?\([^)]*(?:time|\d))`)
+var foreignInterval = regexp.MustCompile(`(?i)^(?:span\s*=|:\d+[smhdw]\b|(?:=\s*\w+)?\([^)]*(?:time|\d))`)
+
+// bucketHint returns the hint for what remains of another product's buckets, or "".
+func bucketHint(text string) string {
+	switch {
+	case foreignInterval.MatchString(text):
+		return intervalHint
+	case strings.HasPrefix(text, "offset "):
+		return "remove the offset: days begin at midnight in the time zone of the command (-timezone) or the page"
+	case strings.HasPrefix(text, ":"):
+		return "only _time can be divided into intervals; for numbers, write | histogram duration"
+	}
+	return ""
+}
 
 // restHint is the hint for the text that follows a complete pipe.
 func restHint(pipe, text string) string {
 	const termsFirst = "terms that filter lines go before the first |"
 	switch word := token.FindString(text); {
-	case pipe == "stats" && foreignInterval.MatchString(text):
-		return intervalHint
+	case pipe == "stats" && bucketHint(text) != "":
+		return bucketHint(text)
 	case pipe == "stats" && strings.EqualFold(word, "where"):
 		return "put a | before where, or write count() if (status:5xx)"
 	case fieldAt(strings.TrimPrefix(text, "-")) != nil:
@@ -95,7 +108,7 @@ func restHint(pipe, text string) string {
 	case pipeForms[word] != "":
 		return "put a | before " + word
 	case pipe == "stats":
-		return "separate columns and fields with commas: " + pipeForms[pipe]
+		return `separate columns and fields with commas, and put "as" before a name: ` + pipeForms[pipe]
 	}
 	return pipeForms[pipe] + "; " + termsFirst
 }

@@ -1,6 +1,7 @@
 package searchexpr
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -185,7 +186,7 @@ func (p *parser) items(item func()) {
 		item()
 	}
 	if parenthesized {
-		p.expect(")", "separate the names with commas")
+		p.expect(")", cmp.Or(bucketHint(p.rest()), "separate the names with commas"))
 	}
 }
 
@@ -279,7 +280,7 @@ func (p *parser) linePipe(name string, from int, out *Pipes) {
 	switch {
 	case name == "where":
 		p.fail(from, `"where" can only follow stats, top or histogram`,
-			"to filter lines, write the comparison before the first |")
+			"to filter lines, write the comparison before the first |, or in LogQL as a stage, such as | n>1")
 	case out.SortBy != "" || out.Limit > 0:
 		p.fail(from, "lines can be sorted only once, and before any limit", "write | sort duration desc | limit 10")
 	default:

@@ -71,9 +71,25 @@ func withExtract(query *syntax.LogQuery, x syntax.Extract, unit time.Duration) *
 		default:
 			stage.In = unit
 		}
-		query = withStages(query, &stage)
+		at := len(query.Stages)
+		if group := slices.IndexFunc(query.Stages, overwrites(name)); group >= 0 && stage.LabelsFirst {
+			at = group
+		}
+		before := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages[:at]}
+		query = withStages(withStages(before, &stage), query.Stages[at:]...)
 	}
 	return query
+}
+
+// overwrites returns the test for a group that takes the label of a field for another field, as service does with
+// service_name. The field must be read before that.
+func overwrites(field string) func(syntax.Stage) bool {
+	label := searchexpr.NameOf(field).Label
+	return func(stage syntax.Stage) bool {
+		x, ok := stage.(*syntax.Extract)
+		return ok && x.LabelsFirst && x.Label == label && labelOf(x.Name) == label &&
+			searchexpr.NameOf(x.Name).Label != label
+	}
 }
 
 func isDuration(field string) bool {
@@ -91,13 +107,7 @@ func (q *Query) linesIn(p *part, c *searchexpr.Column) (*syntax.LogQuery, error)
 		return nil, err
 	}
 	fields := p.pipes.GroupFields()
-	by := groupLabels(fields)
-	order := slices.All(by)
-	isNumbered := func(label string) bool { return label[0] == '_' }
-	if changesEntries(lines) && slices.ContainsFunc(by, isNumbered) {
-		order = slices.Backward(by) // Of two fields with one label, the second must read it before the first sets it.
-	}
-	for i, label := range order {
+	for i, label := range groupLabels(fields) {
 		lines = withField(lines, label, fields[i], "")
 	}
 	return engine.DropErrors(lines), nil

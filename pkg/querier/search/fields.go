@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -71,20 +72,42 @@ func (r *run) listFields() (Result, error) {
 func withWritten(query *syntax.LogQuery, label, field string) (*syntax.LogQuery, func(engine.LogStream) string) {
 	query = withField(query, label, field, syntax.ToValues)
 	name := searchexpr.NameOf(field)
-	if name.Kind != searchexpr.Level && !name.IsDuration() {
-		return query, func(line engine.LogStream) string { return joinValues(labelIn(line, label)) }
+	isDerived := name.Kind == searchexpr.Level || name.IsDuration()
+	if isDerived {
+		query = withField(query, label, field+"_extracted", syntax.ToValues)
 	}
-	query = withField(query, label, field+"_extracted", syntax.ToValues)
+	keepsLine := !slices.ContainsFunc(query.Stages, replacesLine)
 	return query, func(line engine.LogStream) string {
-		return cmp.Or(labelIn(line, name.Label), joinValues(labelIn(line, label)))
+		own, array := labelIn(line, name.Label), ""
+		if own != "" && (isDerived || own[0] == '[') { // The values of an array in metadata repeat its elements.
+			return own
+		}
+		if text := line.Entries[0].Line; own == "" && keepsLine && strings.Contains(text, "[") {
+			array = arrayIn([]byte(text), field)
+		}
+		return cmp.Or(array, joinValues(labelIn(line, label)))
 	}
+}
+
+// arrayIn returns the text of the array that a path with dots names in a JSON object, or "".
+func arrayIn(object []byte, path string) string {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(object, &members) != nil {
+		return ""
+	}
+	if value := members[path]; len(value) > 0 && value[0] == '[' {
+		return string(value)
+	}
+	if outer, inner, isNested := strings.Cut(path, "."); isNested {
+		return arrayIn(members[outer], inner)
+	}
+	return ""
 }
 
 // joinValues returns the only value in a result of syntax.ToValues, or else all of them as a JSON array.
 func joinValues(quoted string) string {
 	values, _ := searchexpr.CutQuoted(quoted)
-	// An array in metadata comes whole, and then element by element.
-	if len(values) < 2 || strings.HasPrefix(values[0], "[") {
+	if len(values) < 2 {
 		return cmp.Or(values...)
 	}
 	var array []byte

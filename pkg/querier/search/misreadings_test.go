@@ -36,7 +36,7 @@ func TestNotesBesideResults(t *testing.T) {
 		`exit code -1`:            {"read as a negation", `exit code "-1"`},
 		`rm -rf`:                  {"read as a negation", `rm "-rf"`},
 		`404 NOT FOUND`:           {"read as a negation", `404 "NOT FOUND"`},
-		`-ip:10.0.0.0/8`:          {"no ranges of addresses", ""},
+		`-ip:10.0.0.0/8`:          {"IP address ranges", ""},
 		`-msg:"*health check*"`:   {"only outside of quotes", "-msg:*health*check*"},
 		`-"*health check*"`:       {"only outside of quotes", ""},
 		`-msg:"health check"`:     {"whole value of msg", "-msg:*health*check*"},

@@ -118,7 +118,7 @@ func (q *Query) begin(ctx context.Context, runner Runner, req Request, p part, a
 	if err != nil {
 		return nil, err
 	}
-	r := &run{part: p, Request: req, runner: runner, parsed: q, advice: advice, lines: engine.DropErrors(lines)}
+	r := &run{part: p, Request: req, runner: runner, parsed: q, advice: advice, lines: lines}
 	if err := r.admit(ctx); err != nil {
 		return nil, err
 	}

@@ -121,6 +121,9 @@ func TestSpellingsOfPipes(t *testing.T) {
 		`size:in(* | top 1 size | fields size) | fields size`, `size [["1KB"]]`,
 		`{service_name="pay"}|logfmt|top="" | limit > 1 or n > 9|stats count`, `count [[3]]`,
 		"# a\n({service_name=`pay`} |= `ann`) # | top n\n| stats count", `count [[2]]`,
+		`{service_name="pay"} | json | sort n | head 1 | fields __error__`, `__error__ [["JSONParserErr"]]`,
+		`{service_name="pay"} | label_format service="7" | stats sum(service_name) n by service, service_name`,
+		`service,service_name,n [["7","pay",null]]`,
 		`{service_name="pay"} | json | top __error__`, `__error__,count [["JSONParserErr",4]]`,
 		`{service_name="pay"} | label_format level="E" | stats share(level>=error) s by level`,
 		`level,s/ratio [["E",1]]`,
@@ -136,13 +139,14 @@ func TestSpellingsOfPipes(t *testing.T) {
 func TestNotesOnTables(t *testing.T) {
 	s := payments(t, limits.DefaultLimits())
 	for text, want := range map[string]string{
-		"* | stats avg(took)":       `Skipped 1 line where "took" is not a number.`,
-		"* | histogram took":        `Skipped 1 line where "took" is not a number.`,
-		"* | sort user":             `Skipped 3 lines where "user" is not a number.`,
-		"* | stats avg(mixed)":      `"mixed" contains numbers without a unit and durations`,
-		"n:in(* | fields user)":     "1 line of the subsearch",
-		`filter user="ann" | top n`: `"filter" is searched for as a word`,
-		"* | fields @message":       "Did you mean _msg?",
+		"* | stats avg(took)":            `Skipped 1 line where "took" is not a number.`,
+		"* | histogram took":             `Skipped 1 line where "took" is not a number.`,
+		"* | sort user":                  `Skipped 3 lines where "user" is not a number.`,
+		"* | stats avg(mixed)":           `"mixed" contains numbers without a unit and durations`,
+		"n:in(* | fields user)":          "1 line of the subsearch",
+		`filter user="ann" | top n`:      `"filter" is searched for as a word`,
+		`filter user in ["ann"] | top n`: `"filter" is searched for as a word`,
+		"* | fields @message":            "Did you mean _msg?",
 		`{service_name="pay"} | pattern "<first> <_>" | top frist`: "first",
 		"* | top usr":                        `None of these lines has the field "usr".`,
 		"n:in(* | fields usr)":               `None of these lines has the field "usr".`,
@@ -185,6 +189,8 @@ func TestErrorsOfPipes(t *testing.T) {
 		`a | stats quantile(§90, x)`, "from 0 to 1",
 		`a | stats count() §span=1h`, "_time:1h",
 		`a | stats count() by h §= BUCKET(@timestamp, 1 hour)`, "_time:1h",
+		`a | stats by (_time:1d §offset 2h) count()`, "-timezone",
+		`a | stats by (n§:10) count()`, "histogram",
 		`a | §timechart count`, "_time:1h",
 		`a | stats count() by _time:§1y`, "52w",
 		`a | stats count() by bin(1h), §_time:1d`, "one time column",
@@ -532,6 +538,10 @@ func TestFieldsStayAsWritten(t *testing.T) {
 		{Group: []string{"error", "0.012s", "", "", `["c","d"]`, ""}},
 		{Group: []string{"WARNING", "1.50", "9007199254740993", "007", `["a","b"]`, `{"k":1}`}},
 	}, s.table("* | fields level, duration, id, zip, tags, o").Rows)
+
+	s.add(serviceStream("b"), `{"one":[1.0],"o":{"none":[]},"items":[{"k":"[a]"},{"k":"c"}]}`)
+	require.Equal(t, []string{"[1.0]", "[]", `["[a]","c"]`},
+		s.table("service:b | fields one, o.none, items.k").Rows[0].Group)
 }
 
 func TestParserKeepsWhatASearchKnows(t *testing.T) {
@@ -552,5 +562,39 @@ func TestLogQLRefusesPipes(t *testing.T) {
 	for _, pipe := range []string{"stats count()", "fields a", "head", "sort a desc", "limit 5"} {
 		_, err := syntax.Parse(`{a="b"} | json | ` + pipe)
 		assert.ErrorContains(t, err, "logstore search", pipe)
+	}
+}
+
+// In these lines a parser and a search disagree, so a column of the search must not replace the label.
+func TestNumbersOfParsersComeFirstInColumns(t *testing.T) {
+	for _, c := range []struct{ parser, usual, odd string }{
+		{"logfmt", `msg=a a_n=1 duration=1s`, `{"msg":" a_n=7 duration=7s "}`},
+		{"logfmt", `msg=a a_n=1 duration=1s`, `took a_n:2 duration:2s or a_n=7 duration=7s`},
+		{"json", `{"a_n":1,"duration":"1s"}`, `{"a":[{"n":2}],"a_n":7,"duration":"7s"}`},
+	} {
+		for name, opts := range storages {
+			s := newStore(t, opts)
+			for i := range 100 {
+				s.add(serviceStream("a"), choose(i == 50, c.odd, c.usual))
+			}
+			for range 3 {
+				got := s.table(`{service_name="a"} | ` + c.parser + " | stats sum(a_n), sum(duration)")
+				require.Equal(t, []float64{106, 106}, got.Rows[0].Figures, "%s: %s", name, c.odd)
+			}
+		}
+	}
+}
+
+func TestTablesAfterAParserReadNoLines(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 240 {
+		s.add(serviceStream("a"), fmt.Sprintf(`{"n":%d}`, i%7))
+	}
+	watched := altered{s.querier, func(req engine.Request, res *engine.Result) {
+		assert.Zero(t, res.Stats.BytesProcessed, req.Common().Text)
+	}}
+	for _, column := range []string{"count()", "avg(n)"} {
+		_, _, err := s.piped(watched, `{service_name="a"} | json | stats `+column)
+		require.NoError(t, err)
 	}
 }

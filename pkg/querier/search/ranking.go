@@ -50,7 +50,8 @@ func (r *run) listLines(lines *syntax.LogQuery) (Result, error) {
 		return Result{}, err
 	}
 	r.unitOf(field, counts)
-	k := &ranking{run: r, query: withField(lines, valueLabel, field, syntax.ToNumber), label: valueLabel, sign: -1}
+	lines = withField(engine.DropErrors(lines), valueLabel, field, syntax.ToNumber)
+	k := &ranking{run: r, query: lines, label: valueLabel, sign: -1}
 	if r.pipes.Descending {
 		k.sign = 1
 	}

@@ -121,7 +121,7 @@ func (r *run) valuesOf(field string) (values []string, _ error) {
 	if errors.Is(err, engine.ErrMaxMemory) {
 		distinct := &searchexpr.Column{Func: searchexpr.CountUniq, Field: field}
 		// If this fails, too, the first error says why.
-		n, _, _ := r.evaluate(aggregating(distinct, r.lines, valueLabel, 0, r.window()))
+		n, _, _ := r.evaluate(aggregating(distinct, engine.DropErrors(r.lines), valueLabel, 0, r.window()))
 		if len(n) > 0 && n[0].Points[0].V > searchexpr.MaxFoundValues {
 			return nil, tooManyValues("about " + english.Plural(int(n[0].Points[0].V), "value"))
 		}

@@ -20,13 +20,16 @@ func (p *printer) searchTable(table *search.Result, bars bool) error {
 	case modeJSONL, modeExport:
 		p.rowObjects(table)
 	case modeCSV:
-		records := exactCells(table, asText)
-		if len(records) == 2 && slices.Equal(records[1], []string{""}) {
-			records[1][0] = "NaN" // Readers skip an empty line.
+		w := csv.NewWriter(p.out)
+		for i, cells := range exactCells(table, asText) {
+			if slices.Equal(cells, []string{""}) { // Readers would skip an empty line.
+				w.Flush()
+				p.line(emptyRecord(table.Rows[i-1]))
+			} else if err := w.Write(cells); err != nil {
+				return err
+			}
 		}
-		if err := csv.NewWriter(p.out).WriteAll(records); err != nil {
-			return err
-		}
+		w.Flush()
 	case modeRaw:
 		for _, cells := range exactCells(table, cli.OneLine)[1:] {
 			p.line(strings.Join(cells, "\t"))
@@ -35,6 +38,14 @@ func (p *printer) searchTable(table *search.Result, bars bool) error {
 		p.aligned(table, p.mode == modeTable || p.io.OnTerminal(), bars)
 	}
 	return p.out.Flush()
+}
+
+// emptyRecord returns the CSV of a row whose only cell is empty.
+func emptyRecord(row search.Row) string {
+	if len(row.Figures) > 0 {
+		return "NaN"
+	}
+	return `""`
 }
 
 // rowObjects writes an object for each row, whose keys are in the order of the columns.
