@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -19,24 +18,29 @@ func (c *comparison) lookEarlier(
 	ctx context.Context, q *sampler.Source, report func(Progress) error,
 ) (*comparison, error) {
 	req, troubled := c.req, c.troubledServices()
-	isKnown := func(r *Row) bool { return troubled[r.Service] }
+	present, services := c.table.order, c.table.services
+	// Beside current trouble, a job that ended before both ranges is not news.
+	isKnown := func(r *Row) bool { return troubled[r.Service] || (len(troubled) > 0 && services[r.Service] == nil) }
 	isCalm := func(s *service) bool { return !troubled[s.name] }
-	wasCalm := func(g sampler.Group) bool { return !troubled[g.Service] }
+	isSuspect := func(s *service) bool { return isCalm(s) && c.table.failsNow(s) }
+	isExplained := slices.ContainsFunc(c.rows, (*Row).isIncident) && !slices.ContainsFunc(present, isSuspect)
 
 	var begun []*Row
-	if slices.ContainsFunc(c.table.order, isCalm) {
+	if slices.ContainsFunc(present, isCalm) {
 		begun = slices.DeleteFunc(c.table.troubleSince(req.Other.Start+req.Other.length()/4), isKnown)
 	}
+	if isExplained && len(begun) == 0 {
+		return c, nil // Each further comparison would cost as much as the first.
+	}
 	for _, req.Other = range c.earlierRanges(begun) {
+		if len(troubled) > 0 && !slices.ContainsFunc(present, isCalm) {
+			break
+		}
 		// An earlier range may be beyond the tenant's limits, or older than its lines. Its rates are the usual ones
 		// only if its beginning has lines.
 		beginning := model.Interval{Start: req.Other.Start, End: req.Other.Start + req.Other.length()/3}
 		counts, err := q.Count(ctx, req.Expr, beginning)
 		if err != nil || len(counts) == 0 {
-			continue
-		}
-		groups := slices.Collect(maps.Keys(counts)) // A service that has long been silent is only among these.
-		if !slices.ContainsFunc(c.table.order, isCalm) && !slices.ContainsFunc(groups, wasCalm) {
 			continue
 		}
 		earlier, err := compare(ctx, q, req, report)
@@ -64,6 +68,20 @@ func (c *comparison) lookEarlier(
 		return c, nil
 	}
 	return c, ctx.Err()
+}
+
+// isIncident reports whether a row clearly shows errors or higher numbers. A silence may just be the end of a job.
+func (r *Row) isIncident() bool {
+	return r.isClearTrouble() && (r.isErrorAlarm() || r.Change == changeHigher)
+}
+
+// failsNow reports whether a service has warnings, errors or a status of 5xx in the time to explain.
+func (t *table) failsNow(s *service) bool {
+	is5xx := func(v *feature) bool { return len(v.value) == 3 && v.value[0] == '5' && isCode(v.field.name) }
+	return slices.ContainsFunc(s.lines, func(i int32) bool {
+		l := &t.lines[i]
+		return l.now && (isWrong(l.level) || slices.ContainsFunc(t.values[l.from:l.to], is5xx))
+	})
 }
 
 func (c *comparison) troubledServices() map[string]bool {
@@ -100,10 +118,15 @@ func (c *comparison) earlierRanges(begun []*Row) (ranges []TimeRange) {
 }
 
 // addRows adds rows that were compared with an earlier range. They lead their services, and replace the weaker rows
-// about the same lines.
+// about the same lines. They follow the known trouble, unless they are incidents and that is not.
 func (c *comparison) addRows(found []*Row, other TimeRange) {
 	added := map[string]int{}
 	for _, r := range found {
+		for _, known := range c.rows {
+			if known.OtherStart == "" && known.isClearTrouble() && (known.isIncident() || !r.isIncident()) {
+				r.serviceScore = min(r.serviceScore, known.serviceScore)
+			}
+		}
 		added[r.Service]++
 		r.turn = added[r.Service]
 		r.OtherStart, r.OtherEnd = other.texts()

@@ -2,6 +2,7 @@ package logdiff
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -105,7 +106,29 @@ func TestEachServiceGetsItsOwnEarlierRange(t *testing.T) {
 	}
 	want := []string{"mailer silent ", "cart new ", "shop new " + nanos(0), "orders higher " + nanos(-3*half)}
 	require.ElementsMatch(t, want, got[:min(len(got), len(want))])
-	for i := range 3 {
-		require.Greater(t, rows[i].serviceScore, rows[i+1].serviceScore, "the services are ranked together")
+	require.Less(t, slices.Index(got, want[1]), slices.Index(got, want[2]), "the newer outage stays ahead")
+}
+
+func TestKnownOutageLimitsTheLookBack(t *testing.T) {
+	for line, looksBack := range map[string]bool{
+		served: false, "level=error msg=declined": true, "level=info msg=done status=502": true,
+	} {
+		s := slowdown(t, -half-100)
+		s.every("nightly", 1, -3*half, -2*half, "level=info msg=imported")
+		s.every("web", 10, -3*half, 2*half, line)
+		s.every("shop", 2, -3*half, 2*half, served)
+		s.every("shop", 3, half+600, 2*half, "level=error msg=unreachable")
+		rows, _ := s.compare(true)
+		found := (&comparison{rows: rows}).troubledServices()
+		require.False(t, found["nightly"], line)
+		require.Equal(t, "shop", rows[0].Service, line)
+		require.Equal(t, looksBack, found["orders"], line)
 	}
+}
+
+func TestSilentJobHidesNoOlderSlowdown(t *testing.T) {
+	s := slowdown(t, -half-100)
+	s.every("mailer", 5, -3*half, half+400, "level=info msg=polled")
+	rows, _ := s.compare(true)
+	require.Contains(t, (&comparison{rows: rows}).troubledServices(), "orders")
 }
