@@ -50,7 +50,7 @@ func MeaningOf(text, group string) (*Meaning, error) {
 		// The rule's value is 1 where there are no lines, which a chart would show as their number.
 		watched, m.Op, m.Limit, group = binary(engine.CountLines(r.Query, r.Range), "or", vectorOf(0)), "<", 1, ""
 	}
-	m.ComparesCount = MeasureOf(withoutZeros(chain(watched, "and")[0])).Counts
+	m.ComparesCount = MeasureOf(withoutZeros(chain(watched, "and")[0])).isPlainCount()
 	m.putInWords()
 
 	if group != "" && !syntax.IsScalar(watched) {

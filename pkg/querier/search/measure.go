@@ -21,7 +21,7 @@ const (
 // Measure says what the values of a metric query are.
 type Measure struct {
 	Unit string `json:"unit"`
-	// Counts is set if the values add up lines or their bytes, so that a missing value means 0.
+	// Counts is set if the values count lines, bytes or series, so that a missing value means 0.
 	Counts bool `json:"counts"`
 	// Aggregate names what is computed, as in "p95 duration". It is empty for a number of lines.
 	Aggregate string `json:"aggregate"`
@@ -30,7 +30,11 @@ type Measure struct {
 
 	// constant is set for a number, which takes the unit of what it is compared with or added to.
 	constant bool
+	// scaled is set for a count that is no longer a number of lines or bytes.
+	scaled bool
 }
+
+func (m Measure) isPlainCount() bool { return m.Counts && !m.scaled }
 
 // MeasureOf returns what the values of a query are, as far as its text says so.
 func MeasureOf(expr syntax.Expr) (m Measure) {
@@ -60,7 +64,7 @@ func MeasureOf(expr syntax.Expr) (m Measure) {
 		case syntax.OpTopK, syntax.OpBottomK, syntax.OpApproxTopK:
 			m.Counts = false
 		case syntax.OpCount, syntax.OpStdvar:
-			m = Measure{Groups: groupsAfter(e.Grouping, m.Groups)}
+			m = Measure{Counts: m.Counts, scaled: true, Groups: groupsAfter(e.Grouping, m.Groups)}
 		default:
 			m.Groups = groupsAfter(e.Grouping, m.Groups)
 		}
@@ -146,7 +150,12 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 	if m.constant || syntax.IsScalar(e.Left) {
 		m, other = other, m
 	}
-	m.Counts = m.Counts && other.Counts && m.Unit == other.Unit && (e.Op == "+" || e.Op == "-")
+	scales := (e.Op == "*" && (other.constant || other.Counts)) || (e.Op == "/" && syntax.IsScalar(e.Right))
+	m.Counts = m.Counts && (scales || (other.Counts && (e.Op == "+" || e.Op == "-")))
+	m.scaled = m.scaled || other.scaled || scales || m.Unit != other.Unit
+	if e.Op == "or" && withoutZeros(e) == e && !other.constant && m.Aggregate != other.Aggregate {
+		m.Aggregate = cmp.Or(m.Aggregate, "count") + " or " + cmp.Or(other.Aggregate, "count")
+	}
 	switch part, unit := shareIn(e); {
 	case part != nil:
 		m.Unit, m.Aggregate = unit, searchexpr.Share
@@ -160,7 +169,7 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 	return m
 }
 
-// shareIn returns the numerator and the unit of an expression that has the form of the column share.
+// shareIn returns the numerator and the unit of an expression that divides some lines by all of them.
 func shareIn(expr syntax.Expr) (part syntax.SampleExpr, unit string) {
 	part, all := operands(expr, "/")
 	unit = UnitRatio
@@ -169,11 +178,38 @@ func shareIn(expr syntax.Expr) (part syntax.SampleExpr, unit string) {
 	} else if isNumber(b, 100) {
 		part, unit = a, unitPercent
 	}
+	if countsPartOf(withoutZeros(part), all) {
+		return withoutZeros(part), unit
+	}
 	part, zeros := operands(part, "or")
 	if zero, same := operands(zeros, "*"); !isNumber(zero, 0) || same.String() != all.String() {
 		return nil, ""
 	}
 	return part, unit
+}
+
+// countsPartOf reports whether two sums count alike, but the first has further matchers or stages. Other quotients,
+// such as queries per request, are not shares.
+func countsPartOf(part, all syntax.SampleExpr) bool {
+	terms := func(expr syntax.SampleExpr) (out []string) {
+		if summedBy(expr) != nil {
+			expr = expr.(*syntax.VectorAggregation).Expr
+		}
+		r, ok := expr.(*syntax.RangeAggregation)
+		if !ok || !measureOfRange(r).Counts {
+			return nil
+		}
+		for _, m := range r.Query.Matchers {
+			out = append(out, m.String())
+		}
+		for _, stage := range r.Query.Stages {
+			out = append(out, stage.String())
+		}
+		return append(out, fmt.Sprint(r.Op, r.Range, r.Offset))
+	}
+	narrow, wide := terms(part), terms(all)
+	isMissing := func(term string) bool { return !slices.Contains(narrow, term) }
+	return wide != nil && len(narrow) > len(wide) && !slices.ContainsFunc(wide, isMissing)
 }
 
 // operands returns the sides of an expression that is this operator without modifiers, and else nil.

@@ -90,6 +90,12 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 		return nil, err
 	}
 
+	parsed, _ := syntax.Parse(stored)
+	if old, ok := parsed.(syntax.SampleExpr); ok && q.metric() == nil &&
+		formerText(expr) == old.String() && formOf(old, stored).Query == f.Query {
+		expr = old // The form is unchanged.
+	}
+
 	// A metric query keeps the layout and the comments that its author gave it.
 	_, op, limit := conditionOf(expr)
 	m, err := MeaningOf(spelled(expr, stored, f.Query, fmt.Sprint(f.Query, " ", op, " ", decimal(limit))), "")
@@ -162,7 +168,8 @@ func ruleOf(f *RuleForm, numbers readings) (syntax.SampleExpr, error) {
 	}
 	switch filters := slices.ContainsFunc(q.Pipes().Steps, hasWhere); {
 	case filters && (f.When != WhenWhere || f.Threshold != "" || f.MinLines > 0):
-		return nil, refusal(`the "where" pipe is already the alert's condition: remove it to use another one`)
+		return nil, refusal(`an alert cannot have two conditions: remove "| where" from the search, ` +
+			"or leave out the separate condition and threshold")
 	case !filters && f.When == WhenWhere:
 		return nil, refusal("the search has no condition: add one, as in | stats count() as n by service | where n>0")
 	}
@@ -198,9 +205,9 @@ func (q *Query) ruleOfPipes(f *RuleForm, window time.Duration, numbers readings)
 	case len(t.Columns) > 1:
 		return nil, refusal(`the table has %d aggregates: keep one, or add a "where" condition`, len(t.Columns))
 	case f.When == whenSilent && t.labels == nil:
-		return f.applyTo(engine.CountLines(t.figures[0].lines, window, f.By...))
+		return f.applyTo(engine.CountLines(t.watchedLines(), window, f.By...))
 	case f.When == whenSilent, f.When == whenNone:
-		return f.applyTo(engine.CountLines(t.figures[0].lines, window, t.labels...))
+		return f.applyTo(engine.CountLines(t.watchedLines(), window, t.labels...))
 	case f.When != whenAbove && f.When != whenBelow:
 		return f.applyTo(t.values[0])
 	}

@@ -10,23 +10,26 @@ import (
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
-// sourceLabels name a source of lines that is expected to last. Pods and instances are not among them.
-var sourceLabels = []string{
-	"job", "host", "hostname", "host_name", "env", "environment", "deployment_environment",
-	"deployment_environment_name", "cluster", "k8s_cluster_name", "namespace", "k8s_namespace_name",
-	"service_namespace", "app", "application", "component", "unit", "container", "k8s_container_name",
-	"k8s_cronjob_name", "filename",
-}
+// podName matches the name of a deployment's pod, and the ID of a container.
+const podName = `-[bcdfghj-np-tv-z2-9]{8,10}-[a-z\d]{5}\b|-\d{8}-[a-z\d]{5}\b|^[\da-f]{12}$`
 
-// generatedName matches the names that change with each run, deployment or rotation: a counter, a date, a hash, an
-// address, the suffix of a pod, or the number of a rotated file.
-var generatedName = regexp.MustCompile(
-	`\d{6}|\d{4}[-_./]\d\d|[0-9a-f]{8}|^ip-\d+-|-[bcdfghj-np-tv-z2-9]{5}$|\.log[-.]\w|[./]\d+\.log$`)
+var (
+	// transientLabel matches the labels that describe a line, a run or a deployment, and not a lasting source.
+	transientLabel = regexp.MustCompile(`(?i)^__|(^|_)(pod|node|replicaset|version|revision|commit|hash|image|` +
+		`u?u?id|pid|thread|level|lvl|loglevel|severity|priority|facility|logger|(io|log)?stream|transport|` +
+		`status|code|result|outcome|method|route)(_|$)`)
+	// transientValue matches what changes with each run, deployment or rotation: a counter, a hash, a date, a weekday,
+	// a session, or the number of a rotated file.
+	transientValue = regexp.MustCompile(podName + `|[\da-f]{8}|\.[a-z\d]{25}$|\d{4}[-_./]\d\d|^std(out|err)$|` +
+		`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun)\b|\.scope$|\.log[-.]\w|[./]\d+\.log$`)
+	transientHost = regexp.MustCompile(podName)
+)
 
 // proposeGroups returns the labels that tell the alerts of a form apart, or nil if that is up to its query.
-func (q *Query) proposeGroups(ctx context.Context, runner Runner, interval model.Interval, f *RuleForm) []string {
+func (q *Query) proposeGroups(ctx context.Context, s Store, interval model.Interval, f *RuleForm) []string {
 	lines, err := syntax.ParseLog(q.logQL)
 	pipes, silent := q.Pipes(), f.When == whenSilent
 	// A group without lines has no value, so it is never below a threshold.
@@ -39,17 +42,28 @@ func (q *Query) proposeGroups(ctx context.Context, runner Runner, interval model
 	if !silent { // The event may not have happened yet.
 		lines = &syntax.LogQuery{Matchers: lines.Selection()}
 	}
+	names := slices.Clone(searchexpr.ServiceLabels)
+	if silent { // Errors are left to the preview, which reads the same lines.
+		all, _ := s.LabelNames(ctx, querier.LabelRequest{Matchers: lines.Selection(), Interval: interval})
+		for _, name := range all {
+			if identifier.MatchString(name) && !transientLabel.MatchString(name) && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
 	var streams []labels.Labels
-	r := &run{Request: Request{Interval: interval}, runner: runner, lines: lines}
+	r := &run{Request: Request{Interval: interval}, runner: s, lines: lines}
 	if r.admit(ctx) == nil {
-		names := slices.Sorted(slices.Values(slices.Concat(searchexpr.ServiceLabels, sourceLabels)))
-		counts, _ := r.count(lines, slices.Compact(names)...) // The preview reads the same lines, and reports errors.
+		counts, err := r.count(lines, slices.Sorted(slices.Values(names))...)
+		if err != nil && silent { // There may be too many streams.
+			counts, _ = r.count(lines, "host", "job", searchexpr.ServiceName)
+		}
 		for i := range counts {
 			streams = append(streams, counts[i].Labels)
 		}
 	}
 	if silent {
-		return sourcesOf(streams)
+		return sourcesOf(streams, names)
 	}
 	return servicesOf(streams)
 }
@@ -69,8 +83,8 @@ func servicesOf(streams []labels.Labels) []string {
 // sourcesOf returns the labels by which some streams are watched for silence. With too few, a dead job hides behind
 // its neighbour. With too many, each replaced pod fires. So the labels of services are followed by each lasting label
 // that tells more streams apart, and by the host, since a job may later run on a second one.
-func sourcesOf(streams []labels.Labels) []string {
-	count := func(by ...string) int {
+func sourcesOf(streams []labels.Labels, names []string) []string {
+	count := func(streams []labels.Labels, by []string) int {
 		seen := map[string]bool{}
 		for _, s := range streams {
 			seen[s.MatchLabels(true, by...).String()] = true
@@ -78,13 +92,23 @@ func sourcesOf(streams []labels.Labels) []string {
 		return len(seen)
 	}
 	by := servicesOf(streams)
-	for _, name := range sourceLabels {
-		exists, changes := false, false
-		for _, s := range streams {
-			exists, changes = exists || s.Has(name), changes || generatedName.MatchString(s.Get(name))
+	for _, name := range []string{"compose_service", "swarm_service"} { // Docker's service_name is that of a container.
+		if streams != nil && !slices.ContainsFunc(streams, func(s labels.Labels) bool { return !s.Has(name) }) {
+			by = []string{name}
 		}
+	}
+	for _, name := range names {
+		pattern := transientValue
+		if name == "host" {
+			pattern = transientHost
+		}
+		having := slices.DeleteFunc(slices.Clone(streams), func(s labels.Labels) bool { return !s.Has(name) })
+		isTransient := func(s labels.Labels) bool { return pattern.MatchString(s.Get(name)) }
+		lasting := slices.DeleteFunc(slices.Clone(having), isTransient)
 		more := append(slices.Clip(by), name)
-		if exists && !changes && !slices.Contains(by, name) && (name == "host" || count(more...) > count(by...)) {
+		mostlyLasts := len(lasting) > 0 && 2*count(lasting, more) >= count(having, more)
+		lasting = slices.DeleteFunc(slices.Clone(streams), isTransient) // A missing label tells a stream apart, too.
+		if mostlyLasts && !slices.Contains(by, name) && (name == "host" || count(lasting, more) > count(lasting, by)) {
 			by = more
 		}
 	}

@@ -41,11 +41,34 @@ func formOf(expr syntax.SampleExpr, text string) RuleForm {
 	}
 	for _, f := range forms {
 		f.Window = windowOf(expr)
-		if again, err := ruleOf(&f, numbers); err == nil && again.String() == printed {
+		again, err := ruleOf(&f, numbers)
+		if err == nil && (again.String() == printed || formerText(again) == printed) {
 			return f
 		}
 	}
 	return RuleForm{Query: strings.TrimSpace(text), When: whenAny, Window: windowOf(expr)}
+}
+
+// formerText prints a rule as 0.12.0 wrote it, which kept the errors of parsers and gave count_uniq no zeros.
+func formerText(expr syntax.SampleExpr) string {
+	value, op, limit := conditionOf(expr)
+	if r, ok := withoutZeros(value).(*syntax.RangeAggregation); ok && op == "<" && r.Properties().Field {
+		expr = binary(r, op, literal(limit))
+	}
+	text := expr.String()
+	for _, r := range rangesIn(expr) {
+		text = strings.Replace(text, r.Query.String(), withErrors(r.Query).String(), 1)
+	}
+	return text
+}
+
+// withErrors undoes engine.DropErrors.
+func withErrors(lines *syntax.LogQuery) *syntax.LogQuery {
+	shorter := &syntax.LogQuery{Matchers: lines.Matchers, Stages: lines.Stages[:max(0, len(lines.Stages)-1)]}
+	if engine.DropErrors(shorter).String() == lines.String() {
+		return shorter
+	}
+	return lines
 }
 
 // searchesOf proposes the forms that have a search or a log query.
@@ -78,6 +101,9 @@ func searchesOf(expr syntax.SampleExpr, when string) (forms []RuleForm) {
 		plain.MinLines = int(least)
 	}
 	plain.Query = t.search(t.column(tests[0]))
+	if plain.When == whenSilent {
+		plain.Query = t.search("count()") // Unlike last_seen(), it also suits the other conditions.
+	}
 	if op != "" {
 		tests = append(tests[1:], binary(tests[0], op, literal(limit)))
 	}
@@ -219,10 +245,7 @@ func selectionOf(r *syntax.RangeAggregation, groups []string) (lines *syntax.Log
 	if r.Unwrap != nil {
 		lines, _, _ = withoutField(lines, r.Unwrap.Label)
 	}
-	shorter := &syntax.LogQuery{Matchers: lines.Matchers, Stages: lines.Stages[:max(0, len(lines.Stages)-1)]}
-	if engine.DropErrors(shorter).String() == lines.String() {
-		lines = shorter
-	}
+	lines = withErrors(lines)
 	by = make([]string, len(groups))
 	for range min(len(groups), searchexpr.MaxGroups) { // The stages may be in any order.
 		for i, label := range groups {

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -39,6 +40,15 @@ func (q *Query) readings(ctx context.Context, s Querier, interval model.Interval
 		return out, nil
 	}
 	d, err := q.Describe(ctx, s, interval, q.NewAdvice())
+	lacksUnit := func(f DescribedFigure) bool { return f.Field != "" && f.Unit == "" }
+	if err == nil && slices.ContainsFunc(d.Figures, lacksUnit) { // The service may not have logged lately.
+		interval.Start = min(interval.Start, interval.End-int64(7*24*time.Hour))
+		if week, err := q.Describe(ctx, s, interval, q.NewAdvice()); err == nil {
+			for i := range d.Figures {
+				d.Figures[i].Unit = cmp.Or(d.Figures[i].Unit, week.Figures[i].Unit)
+			}
+		}
+	}
 	if err != nil {
 		return out, err
 	}
@@ -107,6 +117,25 @@ func (t *tableQueries) isCount(i int) bool {
 	return t.Columns[i].Func == searchexpr.Count || t.Columns[i].Func == searchexpr.CountUniq
 }
 
+// watchedLines returns the lines whose absence fires an alert. A share is about all lines, not only its matches.
+func (t *tableQueries) watchedLines() *syntax.LogQuery {
+	if t.Columns[0].Func == searchexpr.Share {
+		return t.figures[len(t.Columns)].lines
+	}
+	return t.figures[0].lines
+}
+
+// rank says how well a column serves as the value of an alert. The count of all lines is mostly just a minimum.
+func (t *tableQueries) rank(i int) int {
+	switch {
+	case t.values[i].String() == t.all.String():
+		return 0
+	case t.isCount(i):
+		return 1
+	}
+	return 2
+}
+
 // withZeros gives a count a series for each row.
 func (t *tableQueries) withZeros(count syntax.SampleExpr) syntax.SampleExpr {
 	switch {
@@ -170,6 +199,9 @@ func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, err
 		return nil, needsUnit(c.Text)
 	}
 	if t.units[i] == unitPercent {
+		if !strings.HasSuffix(c.Text, "%") && (bound.Value > 1 || (bound.Value == 1 && bound.Op == ">")) {
+			return nil, refusal("a share is never above 1, which is 100%%: write %s%%", truncate.Short(c.Text))
+		}
 		bound.Value = shifted(bound.Value, 2)
 	}
 	value, limit, err := t.compared(i, bound, c.Not, c.Text)
@@ -184,19 +216,19 @@ func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, err
 
 // rowsWhere returns the query for the rows that pass the where pipes among some steps. It has the form
 // (value and other conditions) > threshold, so that the value can be drawn beside its threshold. That value is the
-// last one compared, but a count, which is mostly a minimum, yields to any other.
+// last one compared among those of the highest rank.
 func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExpr, _ error) {
 	var all []syntax.SampleExpr
-	lead, leadCounts := -1, true
+	lead, leadRank := -1, 0
 	for _, step := range steps {
 		for k := range step.Where {
 			test, err := t.passing(&step.Where[k])
 			if err != nil {
 				return nil, err
 			}
-			counts := t.isCount(step.Where[k].Column - len(t.By))
-			if _, op, _ := conditionOf(test); op != "" && !step.Any && (leadCounts || !counts) {
-				lead, leadCounts = len(all), counts
+			rank := t.rank(step.Where[k].Column - len(t.By))
+			if _, op, _ := conditionOf(test); op != "" && !step.Any && rank >= leadRank {
+				lead, leadRank = len(all), rank
 			}
 			if step.Any && k > 0 {
 				all[len(all)-1] = binary(all[len(all)-1], "or", test)

@@ -57,7 +57,7 @@ func (a *analyst) comparison(table *Result, groups int) string {
 		}
 	}
 	bound := quantityText(v, column.Unit)
-	if column.Unit == UnitRatio && a.IntN(2) == 0 {
+	if column.Unit == UnitRatio && (a.IntN(2) == 0 || v >= 1) {
 		bound = decimal(shifted(v, 2)) + "%"
 	}
 	return column.Name + a.pick(">", ">", ">=", "<", "<=", "=", "!=") + bound
@@ -151,7 +151,8 @@ func TestRuleIsRefusedWithTheReason(t *testing.T) {
 		`with "1s"`:         {Query: "* | stats max(took) as x | where x>1s"},
 		`condition on "a"`:  {Query: "* | stats count() by a | where a=b"},
 		"name of its rule":  {Query: "* | stats count() by alertname"},
-		"already":           {Query: "* | stats count() | where count>1", Threshold: "2"},
+		"write 5%":          {Query: "* | stats share(a) as f | where f>5"},
+		"two conditions":    {Query: "* | stats count() | where count>1", Threshold: "2"},
 		"has no condition":  {Query: "a", When: WhenWhere},
 		`with "5%"`:         {Query: "a", Threshold: "5%"},
 		"invalid threshold": {Query: "a", Threshold: "many"},
@@ -175,7 +176,7 @@ func TestRuleOpensAsItWasEntered(t *testing.T) {
 		"below 3 lines in 2h":            {Query: `{a="b"} |= "x > 1" | json`, When: whenBelow, Threshold: "3"},
 		"no lines in 2h":                 {Query: `{a="b"} c`, When: whenNone},
 		"silent for over 90m":            {Query: "done", When: whenSilent, Threshold: "90m", By: []string{"job"}},
-		"silent for over 1h":             {Query: "* | stats last_seen() by a.b", When: whenSilent, Threshold: "1h"},
+		"silent for over 1h":             {Query: "* | stats count() by a.b", When: whenSilent, Threshold: "1h"},
 		"above 5 % over 2h of 20+ lines": {Query: ratio, When: whenAbove, Threshold: "5%", MinLines: 20},
 		"above 2MB over 2h":              {Query: "* | stats sum(bytes)", When: whenAbove, Threshold: "2MB"},
 		"above 2 lines/s over 2h":        {Query: `rate( {a="b"} [2h] )`, When: whenAbove, Threshold: "2"},
@@ -220,6 +221,7 @@ func TestUnitOfAQuery(t *testing.T) {
 	expand := strings.NewReplacer(
 		"LAST", `max_over_time({a="b"} | unwrap __timestamp__ [7d]) by (job)`,
 		"TOOK", `max_over_time({a="b"} | logfmt | unwrap duration(took) [1m])`,
+		"SOME", `sum(count_over_time({a="b"} |= "x" [1m]))`,
 		"ALL", `sum(count_over_time({a="b"}[1m]))`, "BAD", `sum(count_over_time({a="c"}[1m]))`,
 		"BYTES", `sum(bytes_over_time({a="b"}[1m]))`, "RATE", `rate({a="b"}[1m])`,
 	).Replace
@@ -231,11 +233,11 @@ func TestUnitOfAQuery(t *testing.T) {
 		"milliseconds": {`quantile_over_time(0.9, {a="b"} | json | unwrap durationMs | __error__="" [1m])`},
 		UnitBytes:      {"clamp_max(abs(BYTES), 100)", `avg_over_time({a="b"} | unwrap bytes(size) [1m])`},
 		unitRate:       {"sum(RATE)", "RATE + RATE"},
-		UnitRatio:      {"(BAD or 0 * ALL) / ALL"},
-		unitPercent:    {"(BAD or 0 * ALL) / ALL * 100", "100 * (BAD or 0 * ALL) / ALL > 5"},
+		UnitRatio:      {"(BAD or 0 * ALL) / ALL", "SOME / ALL"},
+		unitPercent:    {"(BAD or 0 * ALL) / ALL * 100", "100 * (BAD or 0 * ALL) / ALL > 5", "100 * SOME / ALL"},
 		"": {
 			"TOOK * 1000", "60 * RATE", "BYTES / 1024", "RATE / RATE", "LAST", "(time() - LAST) / 3600", "count(TOOK)",
-			"TOOK > bool 1", "ln(TOOK)", "TOOK + BYTES", "(BAD or 0 * ALL) / ALL * 1000",
+			"TOOK > bool 1", "ln(TOOK)", "TOOK + BYTES", "(BAD or 0 * ALL) / ALL * 1000", "ALL / SOME", "BAD / ALL",
 		},
 	} {
 		for _, query := range queries {
@@ -243,11 +245,13 @@ func TestUnitOfAQuery(t *testing.T) {
 		}
 	}
 	for query, counts := range map[string]bool{
-		"ALL": true, "RATE": true, "ALL - BAD": true,
-		"ALL * 2": false, "ALL > 1": false, "topk(1, ALL)": false, "exp(ALL)": false, "TOOK": false,
+		"ALL": true, "RATE": true, "ALL - BAD": true, "ALL * 60": true, "RATE / 2": true, "count(RATE)": true,
+		"2 / ALL": false, "ALL > 1": false, "topk(1, ALL)": false, "exp(ALL)": false, "TOOK": false,
 	} {
 		assert.Equal(t, counts, meaningOf(t, expand(query)).Counts, query)
 	}
+	assert.Equal(t, "above 5 over 1m", meaningOf(t, expand("ALL + ALL * 60 > 5")).Condition)
+	assert.Equal(t, "share or max took", meaningOf(t, expand("SOME / ALL > 0.9 or TOOK > 1")).Aggregate)
 }
 
 func TestPanelAndLinkHaveTheirRowsAmongManyGroups(t *testing.T) {
@@ -289,12 +293,16 @@ func TestGroupsOfASilentJob(t *testing.T) {
 			"service_name=backup namespace=shop|bank pod=a|b", "app=backup|invoices host=web1", "job=backup|invoices",
 			"service_name=cron job=cron filename=/log/backup.log|/log/mail.log", "service_name=tasks job=backup|mail",
 			"service_name=journal host=web1 unit=backup.service|mail.service",
+			"service_name=api host=ip-10-0-1-7|ip-10-0-2-9", "service_name=api instance=10.0.0.1|10.0.0.2",
+			"service_name=a env=|staging",
+			"service_name=a host=mx-smtp2|vps123456", "service_name=a job=probe-https|probe", "job=a task=b|c",
 		},
 		false: {
 			"service_name=api pod=api-0|api-1", "service_name=api host=api-7d9f8b6c5-x2k4p|api-7d9f8b6c5-m8zq7",
 			"service_name=api host=3f4e9a1bc2d7|a81c0de4f9b2",
 			"service_name=backup job=backup-29012345|backup-29013785",
-			"service_name=api host=ip-10-0-1-7|ip-10-0-2-9", "service_name=api instance=10.0.0.1|10.0.0.2",
+			"service_name=db filename=pg-Thu.log|pg-Fri.log", "service_name=a unit=session-41.scope|session-42.scope",
+			"service_name=a-run-3f2a9c1b7d4e|a-run-9a8b7c6d5e4f compose_service=a",
 			"service_name=api filename=/log/api.log.1|/log/api.log", "service_name=api level=warn|info version=1|2",
 			"service_name=api filename=/log/2026-03-13.log|/log/2026-03-14.log",
 			"service_name=api filename=/pods/api/0.log|/pods/api/1.log",
@@ -330,5 +338,29 @@ func TestAnyRuleThatIsSavedUnchangedKeepsItsExpression(t *testing.T) {
 		m := meaningOf(t, text)
 		meaningOf(t, m.Watched)
 		require.Equal(t, text, s.rule(m.Form, text).Expr)
+	}
+}
+
+func TestRuleWatchesWhatWasMeant(t *testing.T) {
+	s := newStore(t, inMemory)
+	s.add(serviceStream("a"), "ok took=2s")
+	assert.Empty(t, s.alerts(s.rule(RuleForm{Query: "* | stats share(bad)", When: whenNone, Window: "1h"}, "")))
+	const counts = "* | stats count() as n, count() if (bad) as e | where e>5 n>=20"
+	assert.EqualValues(t, 5, s.rule(RuleForm{Query: counts}, "").Limit)
+
+	s.interval.Start = s.interval.End - 1 // Only an older line tells the unit.
+	assert.Equal(t, unitSeconds, s.rule(RuleForm{Query: "* | stats p95(took)", Threshold: "1s"}, "").Unit)
+}
+
+func TestRuleOfAnEarlierReleaseOpensAsItsSearch(t *testing.T) {
+	s := newStore(t, inMemory)
+	for query, stored := range map[string]string{
+		`{a="b"} | json`: `sum by (service_name) (count_over_time({a="b"} | json [5m])) > 1`,
+		`{a="b"} | stats count_uniq(c)`: `approx_count_distinct(__value__,{a="b"} | label_format ` +
+			"__value__=`{{field \"c\"}}`[5m]) by () < 5",
+	} {
+		f := meaningOf(t, stored).Form
+		assert.Equal(t, query, f.Query)
+		assert.Equal(t, stored, s.rule(f, stored).Expr)
 	}
 }
