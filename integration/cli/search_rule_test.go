@@ -22,6 +22,10 @@ func TestSearchPrintsItsRule(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	sh.ok("rules", "check", file)
 
+	require.Zero(t, sh.runIn("duration=1s\n", "push", "-label=app=api").code)
+	misspelled := sh.runIn("", "search", "-rule=Slow", "* | stats p95(duraton) as slow | where slow>1")
+	require.Contains(t, misspelled.stderr, "duraton")
+
 	refused := sh.runIn("", "search", "-rule=Errors", "level>=error")
 	require.NotZero(t, refused.code)
 	require.Contains(t, refused.stderr, "the search has no condition")

@@ -68,6 +68,8 @@ func (q *query) printRule(ctx context.Context, io *cli.IO, cl *client.Client, na
 	if err != nil {
 		return err
 	}
+	// The notes reveal a misspelled name, with which the rule would never fire.
+	q.subject = subject{inStore: true, search: text, advice: &client.Translation{}}
 	rule := rules.Rule{Alert: name, Expr: m.Expr, Annotations: map[string]string{
 		"summary": name + m.Summary,
 		"lines":   "{{ range lines 3 }}{{ . }}\n{{ end }}",
