@@ -7,7 +7,7 @@ import { Icon } from '../icons/icon';
 import { anyError } from '../level';
 import { addStage, isMetric, logPart, windowOf, withWindow } from '../logql';
 import { Loading, Locked, Notice } from '../parts';
-import { withStats } from '../search/pipes';
+import { withoutRanking, withStats } from '../search/pipes';
 import { withWorseLevels } from '../search/refine';
 import { nameText } from '../search/write';
 import { niceStep, resolveRange, untilNow } from '../time';
@@ -142,6 +142,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
       (e) => setStatus({ error: e.message }),
     );
   };
+  const simpler = !rule && search && withoutRanking(search);
   const wider = records ? undefined : withWorseLevels(input.q);
   const closeOnEscape = (e: KeyboardEvent) => {
     if (e.key !== 'Escape') return;
@@ -183,7 +184,11 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
               This query misses critical and fatal lines.
             </Notice>
           )}
-          {previewed && preview.error && <Notice kind="bad">Preview failed: {preview.error}</Notice>}
+          {previewed && preview.error && (
+            <Notice kind="bad" label="Remove these pipes" act={simpler ? () => change({ q: simpler }) : undefined}>
+              Preview failed: {preview.error}
+            </Notice>
+          )}
           {!records && (
             <>
               <div class="when">
@@ -238,7 +243,9 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                   />
                 </label>
               )}
-              {groups && when !== 'none' && <GroupBy by={groups} labels={labels} fields={fields} set={setGroups} />}
+              {groups && (when !== 'none' || groups.length > 0) && (
+                <GroupBy by={groups} labels={labels} fields={fields} set={setGroups} />
+              )}
               {when === 'silent' && (
                 <p class="small quiet">
                   The window must be longer than the silence. A group that stays silent for the whole window is

@@ -64,6 +64,15 @@ export function forAlert(search: Search, column: string): string {
   return !onlyCounts ? withStats(search, { figures: [figure(one.text)], steps: [] }) : withPipes(search.terms);
 }
 
+// withoutRanking returns the search without top, limit, a histogram or pipes that list lines, if it has any.
+export function withoutRanking(search: Search) {
+  const { pipes } = search;
+  if (!pipes?.count) return pipes && withPipes(search.terms);
+  if (!pipes.steps.some(({ text }) => text.startsWith('limit'))) return;
+  const steps = pipes.steps.filter(({ text }) => text.startsWith('where'));
+  return withStats(search, { steps, figures: pipes.figures.slice(steps.length ? 0 : -1) });
+}
+
 // groupFilter is the filter of LogQL for the lines of a row.
 export const groupFilter = (groups: Column[], row: Cell[]) =>
   groups.map(({ label }, i) => `${label}=${quote(String(row[i]))}`).join(' and ');

@@ -84,7 +84,9 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
     amend({ series: next.size === series.length ? '' : [...next].map((k) => keyOf(series[k])).join('\n') });
   };
   const head = (by: By, text: string, num: boolean) => <SortHead key={by} sort={sort} column={by} class={num ? 'num' : ''}>{text}</SortHead>;
-  const grouped = groups.map((g) => g.name).join(' and '), title = column ? column.name + (grouped && ` by ${grouped}`) : titleOf(query);
+  // A rule with OR draws whichever aggregate fired.
+  const drawn = (!rule?.op && rule?.aggregate) || column?.name;
+  const grouped = groups.map((g) => g.name).join(' and '), title = column ? drawn + (grouped && ` by ${grouped}`) : titleOf(query);
   const showLines = async (s: Series) => run(search ? await linesOfRow(search, groups.map((g) => s.metric[g.label!] ?? ''), shown) : linesOf(query, s), search ? { tab: 'lines' } : {});
   return (
     <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">
