@@ -24,7 +24,7 @@ func TestSearchPrintsItsRule(t *testing.T) {
 
 	require.Zero(t, sh.runIn("duration=1s\n", "push", "-label=app=api").code)
 	misspelled := sh.runIn("", "search", "-rule=Slow", "* | stats p95(duraton) as slow | where slow>1")
-	require.Contains(t, misspelled.stderr, "duraton")
+	require.Contains(t, misspelled.stderr, `Did you mean "duration"`)
 
 	refused := sh.runIn("", "search", "-rule=Errors", "level>=error")
 	require.NotZero(t, refused.code)

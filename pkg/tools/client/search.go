@@ -26,6 +26,7 @@ func (c *Client) Search(ctx context.Context, text string, span TimeRange, lookup
 	values.Set("lookups", "false")
 	if lookups {
 		values.Set("lookups", "only")
+		values.Set("pipes", "true") // Only the notes are used, so no pipe gets lost.
 	}
 	c.addZone(values, span)
 	var out Translation
