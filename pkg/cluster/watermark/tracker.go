@@ -108,7 +108,8 @@ func (t *Tracker) AnnounceHandOver(ctx context.Context) {
 	callFlush.Ask(ctx, t.deps.Members, cluster.Answering, []byte(stepHandedOver))
 }
 
-var errHandedOver = fmt.Errorf("%w: this member is shutting down and has handed lines over to peers",
+var errHandedOver = fmt.Errorf("%w: this member is shutting down and has handed lines over to peers, "+
+	"so it cannot confirm that they are flushed",
 	writeapi.ErrUnavailable)
 
 // HandedOver returns an error after HandOver. A flush or a read that has succeeded is void if that is the case

@@ -46,8 +46,8 @@ func newContextWriter(
 	n.names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(n.names))),
 		func(name string) bool { return name == writeapi.ShardLabel || name == "__name__" })
 	if q, err := syntax.ParseLog(r.Query); err == nil && slices.ContainsFunc(q.Stages, n.hidesStream) {
-		return nil, cli.Usagef("-A, -B and -C find the stream of a match by its labels, which drop, keep or " +
-			"label_format changes here: leave that stage out, and choose labels with -include-label or -exclude-label")
+		return nil, cli.Usagef("-A, -B and -C find the stream of a match by its labels, which a drop, keep or " +
+			"label_format stage changes: remove that stage, and choose labels with -include-label or -exclude-label")
 	}
 	return &contextWriter{
 		finder:  n,
