@@ -382,7 +382,7 @@ func TestReclaimFromMovedBucket(t *testing.T) {
 	}
 	from := "-from.config.file=" + s.configure(t.TempDir(), "moved")
 	require.Contains(t, reclaim("-bucket=typo", "-give-up"), name)
-	require.Contains(t, reclaim("-bucket="+name, "-write"), "are not there; -from.config.file")
+	require.Contains(t, reclaim("-bucket="+name, "-write"), "are not there; use -from.config.file")
 	require.Contains(t, reclaim("-bucket="+name, from), "would be indexed")
 	require.Contains(t, s.check(), "other-bucket")
 

@@ -65,7 +65,8 @@ func TestCursorOfAnotherQueryOrWithATypo(t *testing.T) {
 	s := newShop(t)
 	cursor := cursorInResult.FindStringSubmatch(s.call("search", args{"query": "served"})[0])[1]
 	require.Contains(t, s.refused("search", args{"query": "cart", "cursor": cursor}), "another query")
-	require.Contains(t, s.refused("search", args{"query": "served", "cursor": cursor[:9] + cursor[13:]}), "invalid cursor")
+	require.Contains(t, s.refused("search", args{"query": "served", "cursor": cursor[:9] + cursor[13:]}),
+		"invalid cursor")
 }
 
 func TestContext(t *testing.T) {

@@ -56,11 +56,14 @@ var lookalikes = []struct {
 		regexp.MustCompile(`^/[^/]*[.+*?|\[(\\^$].*/i?$|^[~^]|\.\+|\.\*.|\[\w-\w\]|\w\$$`),
 		`A regular expression is written name=~"...".`,
 	},
-	{regexp.MustCompile(`\|(?:stats|top|histogram|sort|limit|head|fields)$|\w\|$`), "A pipe needs a space on each side of its |."},
+	{
+		regexp.MustCompile(`\|(?:stats|top|histogram|sort|limit|head|fields)$|\w\|$`),
+		"A pipe needs a space on each side of its |.",
+	},
 	{regexp.MustCompile(`\||&&|^&$`), "The operators are AND and OR, with spaces around them."},
 	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches do not support fuzzy matching or boosts."},
 	{regexp.MustCompile(`^[^=]*\?[^=]*$|^%.*\pL$|\pL%$`), "The only wildcard is the star."},
-	{regexp.MustCompile(`\\(?:\W|$)`), "A backslash is not an escape character: put special characters in double quotes."},
+	{regexp.MustCompile(`\\(?:\W|$)`), "Backslashes do not escape here: put special characters in double quotes."},
 	{network, networkAdvice},
 	{regexp.MustCompile(`^[!=]|^-$`), "A negation is written -term or NOT term."},
 	{

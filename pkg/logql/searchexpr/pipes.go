@@ -208,7 +208,8 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		case len(out.Written) == MaxPipes:
 			p.fail(from, fmt.Sprintf("a search can have at most %d pipes", MaxPipes), "")
 		case makesTable && out.Written != nil:
-			p.fail(from, Phrase(name)+" must be the first pipe", "only where, sort, limit and fields can follow another pipe")
+			p.fail(from, Phrase(name)+" must be the first pipe",
+				"only where, sort, limit and fields can follow another pipe")
 		case name == "stats":
 			p.stats(&out)
 		case name == "top":

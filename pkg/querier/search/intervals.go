@@ -70,7 +70,8 @@ func intervalsOf(span model.Interval, length time.Duration, zone Zone) (out []in
 
 // fittingInterval returns a usual interval that divides a time range into few enough parts.
 func fittingInterval(span model.Interval) prommodel.Duration {
-	for _, length := range []time.Duration{time.Second, 10 * time.Second, time.Minute, 5 * time.Minute, time.Hour, oneDay} {
+	usual := []time.Duration{time.Second, 10 * time.Second, time.Minute, 5 * time.Minute, time.Hour, oneDay}
+	for _, length := range usual {
 		if (span.End-span.Start)/int64(length) <= querier.MaxPoints {
 			return prommodel.Duration(length)
 		}

@@ -58,7 +58,7 @@ func TestRowsByTimeWhenClocksChange(t *testing.T) {
 				var want []Row
 				for _, at := range times[from:to] {
 					start := startOfInterval(at, length).Format(time.RFC3339)
-					if want == nil || want[len(want)-1].Group[0] != start {
+					if len(want) == 0 || want[len(want)-1].Group[0] != start {
 						want = append(want, rowOf([]any{start, 0.0}))
 					}
 					want[len(want)-1].Figures[0]++

@@ -161,7 +161,7 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 		m.Unit, m.Aggregate = unit, searchexpr.Share
 	case e.Op == "*" && m.Unit == UnitRatio && (isNumber(e.Left, 100) || isNumber(e.Right, 100)):
 		m.Unit = unitPercent
-	case e.ReturnBool, strings.Contains("*/%^", e.Op), !other.constant && m.Unit != other.Unit:
+	case e.ReturnBool, strings.ContainsAny(e.Op, "*/%^"), !other.constant && m.Unit != other.Unit:
 		m.Unit = ""
 	case e.Op == "-" && other.Unit == UnitTimestamp:
 		m.Unit = unitSeconds

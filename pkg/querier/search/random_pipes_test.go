@@ -67,7 +67,8 @@ func (a *analyst) withStages() *analyst {
 		}
 		staged.logQL += " " + stage.text
 		for _, r := range staged.records {
-			if numbers := r.numbers[stage.from]; r.values["service"][0] == stage.service && r.values[stage.from] != nil {
+			numbers := r.numbers[stage.from]
+			if r.values["service"][0] == stage.service && r.values[stage.from] != nil {
 				r.values[stage.label], r.numbers[stage.label] = r.values[stage.from][:1], numbers[:min(1, len(numbers))]
 			}
 		}

@@ -83,7 +83,8 @@ func Parse(text string) (*Query, error) {
 	if q.HasSubsearch() {
 		return q, nil
 	}
-	return q, q.setLogQL()
+	err := q.setLogQL()
+	return q, err
 }
 
 // In returns the search for a time zone. The default is UTC.

@@ -90,7 +90,7 @@ var DefaultConfig = Config{
 // Validate reports the first impossible setting.
 func (c *Config) Validate() error {
 	if c.Dir == "" || c.MaxAge <= 0 || c.MaxSize <= 0 || c.RefreshPeriod <= 0 || c.Targets == nil || c.Replay == nil {
-		return errors.New("remote write needs a directory, bounds and a refresh period above 0")
+		return errors.New("remote write needs a WAL directory, and a maximum age, size and refresh period above 0")
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ const (
 )
 
 var errUnwrapErrors = errors.New(`the expression filters or groups by the type of error after unwrap, ` +
-	`which a log query cannot do: write | __error__="" there`)
+	`so its lines cannot be looked up: write | __error__="" after unwrap`)
 
 // lineSource describes the lines of a log query whose labels are selected, in the window that ends at the time of an
 // evaluation, less the offset.

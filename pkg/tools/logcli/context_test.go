@@ -106,7 +106,7 @@ func TestContextInGroups(t *testing.T) {
 	for want, args := range map[string][]string{
 		"not for metric queries": {"-C=1", `rate({app="a"}[1m])`},
 		"-tail":                  {"-C=1", "-tail", `{app="a"}`},
-		"leave that stage out":   {"-C=1", `{app="a"} | drop pod`},
+		"remove that stage":      {"-C=1", `{app="a"} | drop pod`},
 		"non-negative":           {"-A=-1", `{app="a"}`},
 	} {
 		code, _, errs := runQuery(t, nil, append([]string{addr}, args...)...)

@@ -130,7 +130,9 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 		"time `ZONE` for timestamps without one, such as Europe/Berlin, UTC or UTC+02:00 (default: local time)")
 	set.StringVar(&p.dateOrder, "date-order", "",
 		"`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only if the dates are ambiguous")
-	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or shift_jis. Lines that are valid UTF-8 stay as they are. By default, UTF-16 is detected, and other bytes are read as Windows-1252")
+	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or "+
+		"shift_jis. Lines that are valid UTF-8 stay as they are. By default, UTF-16 is detected, "+
+		"and other bytes are read as Windows-1252")
 	set.BoolVar(&p.follow, "follow", false, "keep following the files as they grow and rotate, and pick up new files")
 	set.BoolVar(&p.journal, "journal", false, "with -follow, also follow the systemd journal, using journalctl")
 	set.Func("journal-directory", "like -journal, for the journal files in a `DIRECTORY`", func(dir string) (err error) {
