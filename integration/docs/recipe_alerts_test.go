@@ -60,6 +60,18 @@ func alertOnErrors(r *recipe) {
 	require.Len(r, harness.AlertsOf(r.T, r.store), 1)
 }
 
+func alertOnRows(r *recipe) {
+	r.blocks = append(codeBlocks(r.T, recipesPage, slackRecipe), r.blocks...)
+	await := r.startWithSlack()
+	r.run("seq -f 'level=error customer=ann n=%g' 20 | logstore push -label app=shop")
+	r.run("seq -f 'level=error customer=bob n=%g' 19 | logstore push -label app=shop")
+	r.run(r.next())
+	r.run("logstore rules set alerts customers.yaml")
+
+	await("in ann")
+	require.Len(r, harness.AlertsOf(r.T, r.store), 1)
+}
+
 func alertOnSilence(r *recipe) {
 	r.blocks = append(codeBlocks(r.T, recipesPage, slackRecipe), r.blocks...)
 	await := r.startWithSlack()

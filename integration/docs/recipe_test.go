@@ -90,6 +90,7 @@ var recipes = map[string]map[string]func(*recipe){
 	},
 	alertsPage: {
 		errorsRecipe:                                alertOnErrors,
+		"Alert on the rows of a table":              alertOnRows,
 		"Alert when any host goes silent":           alertOnSilence,
 		"Alert when a job has not logged for a day": alertOnAge,
 		"Notify only on weekdays":                   notifyOnWeekdays,
