@@ -34,6 +34,8 @@ a table only if it is given.
   logstore search 'service:api | stats count() as n, share(level>=error) as failed by customer | where n>=100'
   logstore search 'service:proxy | histogram duration'
   logstore search 'service:proxy | sort duration desc | limit 5'
+  logstore search -since=24h 'level>=error | stats count() by _time:1h'
+  logstore search -output=csv '{app="printer"} | pattern "finished <id> of <user>" | fields _time, user'
 
 -rule prints a rule file instead. Its alert fires for each row that the "where" condition keeps, and its window is as
 long as the time range.
