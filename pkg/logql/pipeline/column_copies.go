@@ -19,37 +19,53 @@ type copiedFields struct {
 	labels []string
 }
 
-// withoutCopies returns stages whose extractions of numbers ignore the labels of a plain json or logfmt.
+// withoutCopies returns stages whose extractions of numbers ignore the labels that are unset or only copies.
 func withoutCopies(stages []syntax.Stage) (_ []syntax.Stage, copied copiedFields) {
 	// With fewer labels to find, the parser may miss errors.
 	if foldedExtractsSwitch.Off() || MayLeaveErrors(stages) {
 		return stages, copied
 	}
-	out, parsed := slices.Clone(stages), false
+	out := slices.Clone(stages)
 	for i, st := range stages {
-		switch st := st.(type) {
-		case *syntax.LineFilter, *syntax.Search, *syntax.LabelFilterStage, *syntax.Drop:
-		case *syntax.JSONParser, *syntax.LogfmtParser:
-			if parsed || len(extractions(st)) > 0 {
-				return out, copied
-			}
-			parsed, copied.parser = true, skipindex.Logfmt
-			if _, isJSON := st.(*syntax.JSONParser); isJSON {
-				copied.parser = skipindex.JSON
-			}
-		case *syntax.Extract:
-			name := searchexpr.NameOf(st.Name)
-			changed := slices.ContainsFunc(stages[:i], func(st syntax.Stage) bool { return changes(st, name.Label) })
-			if parsed && st.LabelsFirst && !changed && readsPlainNumber(st, &name) {
-				plain := *st
-				plain.LabelsFirst = false
-				out[i], copied.labels = &plain, append(copied.labels, name.Label)
-			}
-		default:
-			return out, copied
+		x, ok := st.(*syntax.Extract)
+		if !ok || !x.LabelsFirst {
+			continue
+		}
+		if name := searchexpr.NameOf(x.Name); readsPlainNumber(x, &name) && copied.add(name.Label, stages[:i]) {
+			plain := *x
+			plain.LabelsFirst = false
+			out[i] = &plain
 		}
 	}
 	return out, copied
+}
+
+// add reports whether some stages leave a label alone, or only copy its field. It records such a copy.
+func (c *copiedFields) add(label string, stages []syntax.Stage) bool {
+	isOtherField := func(e syntax.Extraction) bool { return e.Name == label && e.Expression != label }
+	more := *c
+	for _, st := range stages {
+		if writesLine(st) || changes(st, label) || slices.ContainsFunc(extractions(st), isOtherField) {
+			return false
+		}
+		if names := namedFields(st); !parses(st) || (names != nil && !slices.Contains(names, label)) {
+			continue
+		}
+		parser := skipindex.JSON
+		switch st.(type) {
+		case *syntax.JSONParser:
+		case *syntax.LogfmtParser:
+			parser = skipindex.Logfmt
+		default:
+			return false
+		}
+		if more.labels != nil && more.parser != parser {
+			return false
+		}
+		more = copiedFields{parser, append(more.labels, label)}
+	}
+	*c = more
+	return true
 }
 
 // readsPlainNumber reports whether an extraction reads the number or the unit of a field that nothing else in the line
@@ -68,12 +84,12 @@ func (c *copiedFields) holdIn(b *skipindex.Block) bool {
 	if c.labels == nil {
 		return true
 	}
-	if parser, _, ok := mainParser(b); ok && parser == c.parser {
-		inArray := func(label string) bool { return mayBeInArray(b, label) }
-		return parser != skipindex.JSON || !slices.ContainsFunc(c.labels, inArray)
-	}
+	parser, _, ok := mainParser(b)
 	return !slices.ContainsFunc(c.labels, func(label string) bool {
-		_, presence := b.Field(c.parser, label)
-		return presence != skipindex.Absent
+		f, presence := b.Field(c.parser, label)
+		if !ok || parser != c.parser {
+			return presence != skipindex.Absent
+		}
+		return presence == skipindex.Unknown || (parser == skipindex.JSON && (f.Irregular || mayBeInArray(b, label)))
 	})
 }

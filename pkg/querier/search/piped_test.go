@@ -570,6 +570,9 @@ func TestNumbersOfParsersComeFirstInColumns(t *testing.T) {
 	for _, c := range []struct{ parser, usual, odd string }{
 		{"logfmt", `msg=a a_n=1 duration=1s`, `{"msg":" a_n=7 duration=7s "}`},
 		{"logfmt", `msg=a a_n=1 duration=1s`, `took a_n:2 duration:2s or a_n=7 duration=7s`},
+		{"json a_n, duration", `{"a_n":1,"duration":"1s"}`, `{"a":{"n":2},"a_n":7,"duration":"7s"}`},
+		{`json a_n="x"`, `{"a_n":1,"duration":"1s"}`, `{"a_n":2,"x":7,"duration":"7s"}`},
+		{"pattern `x=<a_n> <_>`", `a_n=1 duration=1s`, `x=7 a_n=2 duration=7s`},
 		{"json", `{"a_n":1,"duration":"1s"}`, `{"a":[{"n":2}],"a_n":7,"duration":"7s"}`},
 	} {
 		for name, opts := range storages {
