@@ -17,7 +17,7 @@ var refusals = []struct {
 	{
 		regexp.MustCompile(`^(?:\|[=~>]?|![=~])(?:[\s"]|$)`),
 		"unexpected operator",
-		"a search does not use LogQL line filters: write the words alone or with AND, OR and NOT; " +
+		"a line filter must follow the terms, outside of parentheses; " +
 			"to search for the operator itself, put it in double quotes",
 	},
 	{
@@ -58,9 +58,12 @@ var lookalikes = []struct {
 		`A regular expression is written name=~"...".`,
 	},
 	{
-		regexp.MustCompile(`\|(?:stats|top|histogram|sort|limit|head|fields)$|\w\|$`),
+		regexp.MustCompile(`\|(?:stats|top|histogram|where|sort|limit|head|fields|` + strings.Join(stageNames, "|") +
+			`)$|\w\|$`),
 		"A pipe needs a space on each side of its |.",
 	},
+	{regexp.MustCompile("^(?:\\|[=~>]|![=~])`|.\\|[=~>]"), "A line filter needs a space on each side of its operator."},
+	{regexp.MustCompile(`^!>`), `This line filter must follow another stage, as in |= "" !> "<_> ok".`},
 	{regexp.MustCompile(`\||&&|^&$`), "The operators are AND and OR, with spaces around them."},
 	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches do not support fuzzy matching or boosts."},
 	{regexp.MustCompile(`^[^=]*\?[^=]*$|^%.*\pL$|\pL%$`), "The only wildcard is the star."},

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Pipes and subsearches may follow a log query of LogQL. This file only finds where that query ends. Package syntax
-// parses it.
+// Pipes may follow a log query of LogQL, and stages may follow terms. This file only finds where that LogQL ends.
+// Package syntax parses it.
 
 const logQLComment = `(?:#|//).*|/\*(?s:.*?)(?:\*/|$)`
 
@@ -18,7 +18,7 @@ var (
 	logQLToken = regexp.MustCompile(`(?s)^(?:"(?:[^"\\]|\\.)*"?|` + "`[^`]*`?" + `|\w+|.)`)
 	stageStart = regexp.MustCompile(`^\s*(\||![=~>])`)
 	// firstPipe matches a bar and a word that no operator follows. In LogQL that is a stage other than a label filter.
-	firstPipe = regexp.MustCompile(`^\s*\|\s*(\w+)(?:\s*(?:$|[|()])|\s+[^\s=!<>#])`)
+	firstPipe = regexp.MustCompile(`^\s*\|\s*(\w+)(?:\s*(?:$|[|()])|\s+(?:[^\s=!<>#]|![\pL_@("]))`)
 )
 
 // BeginsWithStage reports whether the text after a selector begins with a stage of LogQL or with a pipe.
@@ -36,7 +36,7 @@ func BeginsWithPipe(text string) bool {
 	name := strings.ToLower(m[1])
 	switch name {
 	case "json", "logfmt", "unpack", "pattern", "regexp", "regex", "keep", "drop", "distinct", "line_format",
-		"label_format":
+		"label_format", "unwrap":
 		return false
 	}
 	// A name that is only like a pipe may be a label without its comparison, as status is.
@@ -52,12 +52,18 @@ func CutLogQL(text string) (logQL, rest string) {
 	if termsFollow || (selector == "" && !logQLStart.MatchString(text)) {
 		return selector, after
 	}
+	if logQL, rest = cutStages(text); rest == "" && selector == "" {
+		return "", text // Without pipes, this is a search for text that only looks like LogQL.
+	}
+	return logQL, rest
+}
+
+// cutStages returns the LogQL that a text begins with, and the rest, as CutLogQL describes them.
+func cutStages(text string) (logQL, rest string) {
 	for end, open := 0, 0; ; {
 		rest = text[end+len(logQLSpace.FindString(text[end:])):]
 		next := logQLToken.FindString(rest)
 		switch {
-		case next == "" && selector == "":
-			return "", text // Without pipes, this is a search for text that only looks like LogQL.
 		case next == "", open == 0 && (next == ")" || BeginsWithPipe(rest)):
 			return text[:end], rest
 		case next == "(":
@@ -67,12 +73,4 @@ func CutLogQL(text string) (logQL, rest string) {
 		}
 		end = len(text) - len(rest) + len(next)
 	}
-}
-
-// termsAndPipes reads what follows the LogQL of a search, if it has any. There a pipe needs no space after its bar.
-func (p *parser) termsAndPipes(afterLogQL, inner bool) (nodes []*Node, _ Pipes) {
-	if !afterLogQL || !BeginsWithPipe(p.rest()) {
-		nodes = p.sequence()
-	}
-	return nodes, p.pipes(inner)
 }

@@ -53,7 +53,7 @@ type parser struct {
 func Parse(text string, offset int) (*Search, *Error) {
 	s, err := ParsePiped(text, offset)
 	if err == nil {
-		err = cmp.Or(s.RefuseSubsearch(), s.RefusePipes())
+		err = cmp.Or(s.RefuseSubsearch(), s.refuseFilters(), s.RefusePipes())
 	}
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func Parse(text string, offset int) (*Search, *Error) {
 	return s, nil
 }
 
-// ParsePiped is Parse for a search that may have pipes and subsearches.
+// ParsePiped is Parse for a search that may have filters, pipes and subsearches.
 func ParsePiped(text string, offset int) (*Search, *Error) {
 	tooLong := func() *Error {
 		return &Error{Offset: offset + MaxBytes, Message: fmt.Sprintf("a search can have at most %d bytes", MaxBytes)}
@@ -75,7 +75,7 @@ func ParsePiped(text string, offset int) (*Search, *Error) {
 	}
 
 	p := &parser{Search: Search{Text: text}, pos: offset}
-	p.Nodes, p.Pipes = p.termsAndPipes(offset > 0, false)
+	p.Nodes, p.Filters, p.Pipes = p.selection(offset > 0, false)
 	if p.pos < len(text) {
 		p.fail(p.pos, "unexpected )", quoteParentheses)
 	}
@@ -86,6 +86,17 @@ func ParsePiped(text string, offset int) (*Search, *Error) {
 		return nil, tooLong()
 	}
 	return &p.Search, nil
+}
+
+func (s *Search) refuseFilters() *Error {
+	if s.Filters == nil {
+		return nil
+	}
+	return &Error{
+		Offset:  s.Filters[0].From,
+		Message: "stages and pipes are not allowed here",
+		Hint:    "write only terms, and put text with a | in double quotes",
+	}
 }
 
 // RefusePipes returns an error if the search has pipes.
@@ -175,10 +186,11 @@ func (p *parser) accept(name string) bool {
 	return n > 0
 }
 
-func (p *parser) sequence() (nodes []*Node) {
+// sequence reads terms. If stages may follow them, a line filter ends them.
+func (p *parser) sequence(beforeStages bool) (nodes []*Node) {
 	explicit := false
 	alternatives := false
-	for !p.ended() {
+	for !p.ended() && !(beforeStages && lineFilter.MatchString(p.rest())) {
 		if len(nodes) > 0 && p.accept("AND") {
 			explicit = true
 		} else if len(nodes) > 0 && p.group != nil {
@@ -252,7 +264,7 @@ func (p *parser) parenthesized() *Node {
 	open := p.pos
 	p.pos++
 	p.prose = false
-	nodes := p.sequence()
+	nodes := p.sequence(false)
 	p.prose = false
 
 	switch {

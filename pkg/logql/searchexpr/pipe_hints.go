@@ -38,22 +38,22 @@ var (
 	foreignPipes = byName(
 		"first take tail last offset sample", "write | limit 10, or | sort duration desc | limit 10",
 		"order reverse", pipeForms["sort"],
-		"filter search regex grep", "to filter lines, write terms before the first |; to filter the rows of a table, "+
-			"use a pipe such as | where n>=100",
+		"filter search regex grep", "to filter lines or the rows of a table, write something like | where n>=100",
 		"uniq dedup distinct field_values facets",
 		"to list distinct values, write something like | stats count() by customer, or | top 10 customer",
 		"rare", "for the rarest values, write something like | stats count() as n by customer | sort n | limit 10",
 		"by wc chart tstats eventstats streamstats running_stats total_stats summarize", pipeForms["stats"],
 		"timechart timeslice", "write | stats count() by (_time:1h, service)",
 		"bin bucket", "write | stats count() by (_time:1h) for times, or | histogram duration for numbers",
-		"table display project select keep drop delete", "list the fields to keep, as in | fields id, customer",
+		"table display project select delete", "list the fields to keep, as in | fields id, customer",
 		"count", "write | stats count()",
+		"unwrap", "to aggregate a field, write something like | stats sum(bytes)",
 		"rename copy", "name the column, as in | stats count() as n",
-		"eval math format replace line_format label_format",
-		"for a ratio write | stats share(level>=error), and use LogQL for other calculations",
-		"json logfmt spath kv unpack unpack_json unpack_logfmt", "remove it: a search finds fields without a parser",
-		"rex extract extract_regexp pattern regexp parse dissect grok",
-		`begin with a LogQL query that uses pattern or regexp, as in {app="a"} | pattern "<_> by <user>" | top user`,
+		"eval math format replace",
+		"for a ratio write | stats share(level>=error), and use label_format for other calculations",
+		"spath kv unpack_json unpack_logfmt", "remove it: a search finds fields without a parser",
+		"rex extract extract_regexp parse dissect grok",
+		`use pattern or regexp, as in service:a | pattern "<_> by <user>" | top user`,
 		"join transaction lookup append union", "to combine two searches, use a subsearch: id:in(SEARCH | fields id)",
 	)
 	foreignFunctions = byName(
@@ -125,8 +125,10 @@ func pipeHint(name string) string {
 		return pipeForms["stats"]
 	case near != "":
 		return pipeForms[near]
+	case didyoumean.Nearest(name, stageNames...) != "":
+		return "did you mean " + didyoumean.Nearest(name, stageNames...) + "?"
 	}
-	return "the pipes are stats, top, histogram, where, sort, limit and fields; " +
+	return "the pipes are stats, top, histogram, where, sort, limit, fields and the stages of LogQL; " +
 		"for alternatives write OR, and put text with a | in double quotes"
 }
 

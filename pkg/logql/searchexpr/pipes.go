@@ -192,7 +192,9 @@ func (p *parser) items(item func()) {
 
 // pipes reads the pipes of a search. In a subsearch it stops before the pipe fields.
 func (p *parser) pipes(inner bool) (out Pipes) {
-	for !(inner && fieldsPipe.MatchString(p.rest())) && p.take("|") {
+	for !(inner && fieldsPipe.MatchString(p.rest())) && strings.HasPrefix(p.rest(), "|") {
+		isStage := beginsStage(p.rest())
+		p.take("|")
 		word := p.peek()
 		from := p.pos
 		p.pos += len(word)
@@ -203,13 +205,18 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		makesTable := name == "stats" || name == "top" || name == "histogram"
 
 		switch {
+		case pipeForms[name] == "" && isStage:
+			p.fail(from, "a LogQL stage cannot follow a table, sort, limit or fields",
+				"move it before them; to filter the rows of a table, "+pipeForms["where"])
+		case pipeForms[name] == "" && fieldAt(p.Text[from:]) != nil:
+			p.fail(from, unknown("pipe", word), `put "where" before a condition, as in | where n>=100`)
 		case pipeForms[name] == "":
 			p.fail(from, unknown("pipe", word), pipeHint(name))
 		case len(out.Written) == MaxPipes:
 			p.fail(from, fmt.Sprintf("a search can have at most %d pipes", MaxPipes), "")
 		case makesTable && out.Written != nil:
 			p.fail(from, Phrase(name)+" must be the first pipe",
-				"only where, sort, limit and fields can follow another pipe")
+				"only stages and where can precede it, and only where, sort, limit and fields can follow it")
 		case name == "stats":
 			p.stats(&out)
 		case name == "top":
@@ -280,9 +287,7 @@ func (p *parser) fields(out *Pipes) {
 func (p *parser) linePipe(name string, from int, out *Pipes) {
 	switch {
 	case name == "where":
-		p.fail(from, `"where" can only follow stats, top or histogram`,
-			"to filter lines, put the comparison before the first | (in LogQL, "+
-				"use a label filter such as | status>400)")
+		p.fail(from, `"where" cannot filter lines after sort, limit or fields`, "move it before them")
 	case out.SortBy != "" || out.Limit > 0:
 		p.fail(from, "lines can be sorted only once, and before any limit",
 			"write something like | sort duration desc | limit 10")
@@ -412,9 +417,8 @@ func (p *parser) comparison(table *Pipes) Comparison {
 	case op == "" || text == "":
 		p.fail(p.pos, "expected a comparison", pipeForms["where"])
 	case isPattern:
-		p.fail(p.pos, `"where" does not support wildcards or patterns`,
-			"use them before the first |; to match this exact text, "+
-				"put it in double quotes")
+		p.fail(p.pos, `after a table, "where" does not support wildcards or patterns`,
+			"use them before the table; to match this exact text, put it in double quotes")
 	case table.IsTime(c.Column):
 		p.pos += len(text)
 		c.Bound = &Bound{Op: bound.Op}

@@ -33,7 +33,9 @@ type Column struct {
 	// Text is the column as it was written, without its name.
 	Text string
 	Name string
-	Func string
+	// BareName is the place of the name if it follows without "as".
+	BareName Span
+	Func     string
 	// Field is the argument, if that is a field. Count then counts the lines that have the field.
 	Field string
 	// Quantile is the rank of a Percentile, from 0 to 1.
@@ -145,8 +147,12 @@ func (p *parser) column() Column {
 
 	c.Text = strings.TrimSpace(p.Text[from:p.pos])
 	c.Name = c.Text
-	if p.take("as") || p.nameFollows(&c) {
+	if marked := p.take("as"); marked || p.nameFollows(&c) {
+		nameAt := p.pos
 		c.Name = p.name("write " + c.Text + " as n")
+		if !marked {
+			c.BareName = p.since(nameAt)
+		}
 	}
 	return c
 }
@@ -186,7 +192,7 @@ func (p *parser) condition(hint string) []*Node {
 		p.fail(p.pos, "expected a term", hint)
 	}
 	p.prose = false
-	nodes := p.sequence()
+	nodes := p.sequence(false)
 	p.expect(")", hint)
 	return nodes
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // A subsearch, as in id:in(level:error | fields id), is no predicate on one entry. So package querier/search runs it
@@ -35,6 +36,7 @@ type Subsearch struct {
 	// Selector is the selector or the log query of LogQL that the search begins with, if any.
 	Selector Span
 	Nodes    []*Node
+	Filters  []Filter
 	Pipes    Pipes
 	// Fields have the values. If the result is a table, they are among Pipes.By. Only Anywhere allows several.
 	Fields []string
@@ -69,6 +71,11 @@ func enclosed(text string) string {
 			if queries < MaxSubsearches && logQLStart.MatchString(text[i+1:]) {
 				_, rest := CutLogQL(text[i+1:])
 				i, queries = len(text)-len(rest)-1, queries+1
+			}
+		case '|':
+			if unicode.IsSpace(rune(text[i-1])) && beginsStage(text[i:]) {
+				stages, _ := cutStages(text[i:])
+				i += max(0, len(stages)-1)
 			}
 		case ')':
 			if open--; open == 0 {
@@ -132,7 +139,7 @@ func (p *parser) subsearch(t *Term, negated bool) *Node {
 	case t.Typed == "_msg" || t.Typed == "_exists_" || t.Typed == "_missing_":
 		p.fail(t.NameSpan.From, "expected the name of a field", subsearchHint)
 	}
-	sub.Nodes, sub.Pipes = p.termsAndPipes(logQL != "", true)
+	sub.Nodes, sub.Filters, sub.Pipes = p.selection(logQL != "", true)
 	p.expect("|", subsearchHint)
 	p.expect("fields", subsearchHint)
 	for more := true; more; more = sub.Anywhere && p.take(",") {

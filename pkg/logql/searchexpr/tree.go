@@ -23,7 +23,8 @@ type Search struct {
 	// FoundBytes is the length of the lists that have replaced subsearches.
 	FoundBytes int
 
-	// Pipes and Subsearches are set only by ParsePiped. A subsearch comes before those within it.
+	// Filters, Pipes and Subsearches are set only by ParsePiped. A subsearch comes before those within it.
+	Filters     []Filter
 	Pipes       Pipes
 	Subsearches []*Subsearch
 }

@@ -34,6 +34,8 @@ type adviser struct {
 	lookups
 	parsed *Query
 	advice *Advice
+	// part is the search or subsearch that is being checked.
+	part *part
 	// search has the nodes that are being checked.
 	search *searchexpr.Search
 	first  firstLines
@@ -71,14 +73,17 @@ func (q *Query) Advise(ctx context.Context, store Querier, interval model.Interv
 // advisePart checks the terms of a part, and if they find lines, its fields and the conditions of its columns.
 // taken are the fields whose values a subsearch takes.
 func (a *adviser) advisePart(p part, taken ...string) {
+	a.part = &p
 	a.selector = p.selector
-	if !a.adviseNodes(p.nodes) {
+	if !a.adviseNodes(p.nodes) || !a.adviseFilters(p.filters) {
 		return
 	}
 	a.checkFields(&p, taken)
+	a.checkBareNames(&p)
+	nodes := a.search.Nodes
 	for i := range p.pipes.Columns {
 		if condition := p.pipes.Columns[i].If; condition != nil {
-			a.adviseNodes(slices.Concat(p.nodes, condition))
+			a.adviseNodes(slices.Concat(nodes, condition))
 		}
 	}
 }

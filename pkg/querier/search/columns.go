@@ -102,7 +102,7 @@ func (q *Query) linesIn(p *part, c *searchexpr.Column) (*syntax.LogQuery, error)
 	if c.Func == searchexpr.Count && c.Field != "" {
 		more = append(more, searchexpr.Phrase(c.Field)+":*")
 	}
-	lines, err := q.linesOf(p.selector, slices.Concat(p.nodes, c.If), more...)
+	lines, err := q.linesOfPart(p, c.If, more...)
 	if err != nil {
 		return nil, err
 	}

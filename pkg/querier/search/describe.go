@@ -79,7 +79,7 @@ func (q *Query) Describe(
 	}
 	// A column without a name is named by its text, so a subsearch within the pipes stays as it is.
 	if q.HasSubsearch() {
-		all := &searchexpr.Node{Span: searchexpr.Span{To: len(q.search.Text)}, Children: p.nodes}
+		all := &searchexpr.Node{Span: searchexpr.Span{To: len(q.search.Text)}, Children: p.terms()}
 		d.Resolved = q.resolved(all)
 	}
 	for _, chosen := range p.pipes.Fields {
@@ -103,7 +103,7 @@ func (q *Query) Describe(
 		f := figures[i]
 		described := DescribedFigure{Column: column, Text: f.Text}
 		if f.ReadsNumbers() {
-			lines, err := q.linesIn(&part{selector: p.selector, nodes: p.nodes},
+			lines, err := q.linesIn(&part{selector: p.selector, nodes: p.nodes, filters: p.filters},
 				&searchexpr.Column{Func: searchexpr.Count, Field: f.Field, If: f.If})
 			if err != nil {
 				return nil, err

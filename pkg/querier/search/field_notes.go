@@ -45,7 +45,7 @@ func usesOf(p *part, taken []string) map[string]use {
 			add(usesAllValues, chosen.Name)
 		}
 	}
-	nodes := slices.Clip(p.nodes)
+	nodes := p.terms()
 	for i := range p.pipes.Columns {
 		c := &p.pipes.Columns[i]
 		nodes = append(nodes, c.If...)
@@ -92,6 +92,37 @@ func (a *adviser) checkFields(p *part, taken []string) {
 			}
 		}
 	}
+}
+
+// checkBareNames notes the name of a column that may be a grouping field without its by. The name of a field that the
+// aggregate uses is no such sign, as in max(took) took.
+func (a *adviser) checkBareNames(p *part) {
+	terms := slices.Clip(typed(a.search, a.search.Nodes))
+	for i := range p.pipes.Columns {
+		c := &p.pipes.Columns[i]
+		if c.BareName == (searchexpr.Span{}) || aggregateUses(c, c.Name) {
+			continue
+		}
+		look := a.lookups // The table is right without this note.
+		if !look.finds(append(terms, searchexpr.Phrase(c.Name)+":*")...) {
+			continue
+		}
+		name := a.text(c.BareName)
+		a.note(`%s is read as the name of the column %s, but it is also a field. To group by it, write "by %[1]s".`,
+			name, c.Text)
+		if p.pipes.By == nil && i == len(p.pipes.Columns)-1 {
+			a.suggest(c.BareName, "by "+name)
+		}
+	}
+}
+
+func aggregateUses(c *searchexpr.Column, field string) bool {
+	for n := range searchexpr.Leaves(c.If...) {
+		if n.Term != nil && labelOf(n.Term.Typed) == labelOf(field) {
+			return true
+		}
+	}
+	return c.Field != "" && labelOf(c.Field) == labelOf(field)
 }
 
 var foreignNames = map[string]string{"@timestamp": searchexpr.TimeName, "@message": searchexpr.MessageName}

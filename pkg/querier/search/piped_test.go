@@ -173,7 +173,20 @@ func TestErrorsOfPipes(t *testing.T) {
 	for pair := range slices.Chunk([]string{
 		`a | §stat count()`, "like | stats",
 		`{a="b"} | §tail 5`, "write | limit 10",
-		`a | §json | top b`, "without a parser",
+		`a | §spath | top b`, "without a parser",
+		`a | §jsn | top b`, "did you mean json?",
+		`a | §user:ann`, `put "where" before`,
+		`a | json | §jsn`, "did you mean json",
+		`a |= "b" §c`, "| where",
+		`a | regexp §"(" | top b`, "regular expression",
+		`id:in(a | regexp §b | fields id)`, "as a string",
+		`a | §unwrap b`, "stats sum(",
+		`a | json | §unwrap b`, "stats sum(b)",
+		`(a:b §!= "c")`, "outside of parentheses",
+		`a | top b | §json`, "move it before",
+		`a | where§`, "expected a term",
+		`a | where b=1§, c=2`, "with spaces",
+		"a" + strings.Repeat(" | json | where b", 8) + " §| json", "at most 16",
 		`a | §b`, "for alternatives write OR",
 		`a |§`, "expected a pipe",
 		`(a §| top b)`, "parentheses",
@@ -205,7 +218,7 @@ func TestErrorsOfPipes(t *testing.T) {
 		`a | stats count() as n by §n`, "two columns",
 		`a | stats count() as errors | sort §erors`, "did you mean errors?",
 		`a | top b | §top c`, "first pipe",
-		`a | §where n>1`, "before the first |",
+		`a | limit 5 | §where n>1`, "move it before",
 		`a | limit 5 | §sort n`, "sorted only once",
 		`a | sort n desc §user:ann`, "before the first |",
 		`a | limit §0`, "above 0",
@@ -432,10 +445,12 @@ func TestLimitsOfPipes(t *testing.T) {
 // failsAsLogQL reports whether a search has a stage that parses but does not compile, such as an invalid pattern.
 func failsAsLogQL(text string) bool {
 	for i := range text {
-		logQL, _ := searchexpr.CutLogQL(strings.ToValidUTF8(text[i:], "\uFFFD"))
-		if query, err := syntax.ParseLog(logQL); err == nil {
-			if _, err := pipeline.Build(query.Stages); err != nil {
-				return true
+		for _, selector := range []string{"", `{a="b"} `} {
+			logQL, _ := searchexpr.CutLogQL(selector + strings.ToValidUTF8(text[i:], "\uFFFD"))
+			if query, err := syntax.ParseLog(logQL); err == nil {
+				if _, err := pipeline.Build(query.Stages); err != nil {
+					return true
+				}
 			}
 		}
 	}
@@ -451,6 +466,9 @@ func FuzzPipes(f *testing.F) {
 		`@n:[found "9" "\xff"] | sort by (took) desc`,
 		"{service_name=`pay`} | logfmt # a\n| stats by (_time:1m, n) dc(user) u, quantile(0.9, n) | head | fields u",
 		`n:in({service_name="pay"} | pattern "<n> <_>" | limit > 1 | fields n) | sort _time | fields _time, _msg, n`,
+		"service:pay | regexp `user=(?P<who>\\w+)` | where who!=bob -x | top who",
+		`* |> "<_>" != "x" | label_format duration_unit="ns" | where duration>1s | drop n | stats count() user`,
+		"{service_name=`pay`}|logfmt|where n:in(a:b !~ `\\)` | n > 1 # c\n| where * | fields n) | line_format `{{.n}}`",
 	} {
 		f.Add(seed)
 	}

@@ -31,6 +31,9 @@ type analyst struct {
 	// the meaning of each search that was drawn.
 	logQL      string
 	conditions map[string]func(*record) bool
+	// written, unless it is empty, is a search that continues with the stages of logQL, and perhaps with a where.
+	written string
+	where   func(*record) bool
 }
 
 func (a *analyst) terms() string {
@@ -42,9 +45,9 @@ func (a *analyst) terms() string {
 }
 
 // lines returns what stands before the pipes.
-func (a *analyst) lines() string { return cmp.Or(a.logQL, a.terms()) }
+func (a *analyst) lines() string { return cmp.Or(a.written, a.logQL, a.terms()) }
 
-// withStages returns an analyst of a log query with random stages.
+// withStages returns an analyst of a log query or a search with random stages.
 func (a *analyst) withStages() *analyst {
 	staged := *a
 	staged.conditions = map[string]func(*record) bool{}
@@ -52,7 +55,9 @@ func (a *analyst) withStages() *analyst {
 	for _, r := range a.records {
 		staged.records = append(staged.records, &record{r.texts, maps.Clone(r.values), maps.Clone(r.numbers)})
 	}
-	staged.logQL = a.translate(a.terms()).LogQL + ` != "| stats )"`
+	terms := a.terms()
+	head := a.translate(terms).LogQL
+	staged.logQL = head + a.pick(` |> "<_>"`, ` |= ""`) + ` != "| stats )"`
 	for _, stage := range []struct{ text, service, label, from string }{
 		{text: "| json"},
 		{text: a.pick("| http_status >= 404", `| __error__!=""`, "|= `a`", "| limit != `1`")},
@@ -73,11 +78,22 @@ func (a *analyst) withStages() *analyst {
 			}
 		}
 	}
+	if a.IntN(3) > 0 {
+		staged.written = a.pick(terms, terms, head) + strings.TrimPrefix(staged.logQL, head)
+	}
+	if condition := staged.terms(); staged.written != "" && condition != "*" {
+		staged.written += " | where " + condition + a.pick("", " | decolorize", ` |~ "."`)
+		staged.where = staged.conditions[condition]
+	}
 	return &staged
 }
 
 // listed returns the numbers of the records that a search without pipes lists, the newest first.
 func (a *analyst) listed(text string) []int {
+	if text == a.written && text != a.logQL {
+		fails := func(i int) bool { return a.where != nil && !a.where(a.records[i]) }
+		return slices.DeleteFunc(a.listed(a.logQL), fails)
+	}
 	p := difftest.Params{Text: a.translate(text).LogQL, Start: a.interval.Start, End: a.interval.End, Limit: 5000}
 	numbers := a.numbersOf(a.run(p).Value.(engine.Streams))
 	slices.SortFunc(numbers, func(x, y int) int { return y - x })
@@ -242,6 +258,12 @@ func (a *analyst) byLogQL(table *Result, column int) map[string]float64 {
 	return values
 }
 
+func (a *analyst) checkLines() {
+	if a.written != "" && a.written != a.logQL {
+		require.Equal(a.t, a.listed(a.written), a.numbersOf(a.table(a.written).Lines), a.written)
+	}
+}
+
 func (a *analyst) checkHistogram() {
 	terms, field := a.lines(), a.numericField()
 	got := a.table(terms + " | histogram " + field)
@@ -319,6 +341,7 @@ func TestPipesAgainstPlainComputation(t *testing.T) {
 				}
 				a.zone, _ = ParseZone(a.pick("UTC", "America/Los_Angeles", "Asia/Kathmandu"))
 				for _, of := range []*analyst{a, a.withStages()} {
+					of.checkLines()
 					of.checkStats()
 					of.checkStats()
 					of.checkHistogram()

@@ -31,7 +31,7 @@ func formOf(expr syntax.SampleExpr, text string) RuleForm {
 	value, op, limit := conditionOf(expr)
 	when := cmp.Or(map[string]string{">": whenAbove, "<": whenBelow}[op], whenAny)
 	numbers, printed := readingsIn(expr), expr.String()
-	forms := searchesOf(expr, when)
+	forms := slices.Concat(searchesOf(expr, when, true), searchesOf(expr, when, false))
 	if when != whenAny {
 		metric := withoutZeros(value)
 		for _, e := range []syntax.SampleExpr{metric, value} {
@@ -71,8 +71,9 @@ func withErrors(lines *syntax.LogQuery) *syntax.LogQuery {
 	return lines
 }
 
-// searchesOf proposes the forms that have a search or a log query.
-func searchesOf(expr syntax.SampleExpr, when string) (forms []RuleForm) {
+// searchesOf proposes the forms that have a search or a log query. With asTerms, the searches among other stages
+// are written as terms and where, and there are no forms unless the expression has such stages.
+func searchesOf(expr syntax.SampleExpr, when string, asTerms bool) (forms []RuleForm) {
 	ranges := rangesIn(expr)
 	if ranges == nil || windowOf(expr) == "" {
 		return nil
@@ -88,6 +89,11 @@ func searchesOf(expr syntax.SampleExpr, when string) (forms []RuleForm) {
 	}
 
 	t := readTable(ranges, groups)
+	if asTerms {
+		if t.head = withTerms(t.head); t.head == "" {
+			return nil
+		}
+	}
 	if len(ranges) == 1 && len(t.by) == 0 && (when != whenBelow || len(groups) == 0) {
 		f := plain
 		if f.When != whenBelow && f.When != whenNone {

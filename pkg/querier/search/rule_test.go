@@ -74,8 +74,13 @@ func (a *analyst) searchWithWhere() string {
 		columns = append(columns, fmt.Sprint(text, " as c", i))
 	}
 	head := a.terms()
-	if a.IntN(3) == 0 {
+	switch a.IntN(6) {
+	case 0:
 		head = a.translate(head).LogQL + a.pick(" | json", ` != "7"`, ` | logfmt | status>=300 | line_format "x"`)
+	case 1, 2:
+		head += a.pick("", " | json", ` |> "<_>" != "7"`, " | regexp `trace_id=(?P<user>\\w+)`",
+			` | label_format duration_unit="ns"`)
+		head += a.pick("", " | where "+a.terms(), " | where "+a.terms()+` | logfmt | line_format "x"`)
 	}
 	text := head + " | stats " + strings.Join(columns, ", ") + choose(len(by) > 0, " by "+strings.Join(by, ","), "")
 	table := a.table(text)
@@ -109,6 +114,9 @@ func TestAlertsAreTheRowsOfTheTable(t *testing.T) {
 		q, err := Parse(back.Query)
 		require.NoError(t, err)
 		require.Nil(t, q.metric(), "the rule of %s is not read back as a search", text)
+		if !strings.Contains(text, "__search__") {
+			require.NotContains(t, back.Query, "__search__", text)
+		}
 		require.Equal(t, m.Expr, a.rule(back, "").Expr, "%s is read back as %v", text, back)
 
 		// The rule also holds at other times than the one at which it was made. The last has no lines.
@@ -182,6 +190,15 @@ func TestRuleOpensAsItWasEntered(t *testing.T) {
 		"above 2 lines/s over 2h":        {Query: `rate( {a="b"} [2h] )`, When: whenAbove, Threshold: "2"},
 		"below 3 bytes/s over 2h":        {Query: `sum(bytes_rate({a="b"}[2h])) < 3`, When: whenAny},
 		"":                               {Query: `rate({a="b"}[2h]) or rate({a="c"}[2h]) > 3`, When: whenAny},
+		"above 7 lines in 2h": {
+			Query: `a |> "<_> b" | where c`, When: whenAbove, Threshold: "7", By: []string{},
+		},
+		"above 8 lines in 2h": {
+			Query: `a:b c | pattern "<_> <u>" | where u!=root | stats count() by u`, When: whenAbove, Threshold: "8",
+		},
+		"above 9 % over 2h": {
+			Query: `{a="b"} | json | where c | logfmt | stats share(d)`, When: whenAbove, Threshold: "9%",
+		},
 		"above 500ms over 2h": {
 			Query: "* | stats avg(@duration) by items[*].sku", When: whenAbove, Threshold: "500ms",
 		},

@@ -79,6 +79,12 @@ func Parse(text string) (*Query, error) {
 		if problem, ok := errors.AsType[*syntax.ParseError](err); ok {
 			return nil, problem.Within(valid, sub.Selector.From)
 		}
+		if err := q.checkStages(sub.Filters); err != nil {
+			return nil, err
+		}
+	}
+	if err := q.checkStages(search.Filters); err != nil {
+		return nil, err
 	}
 	if q.HasSubsearch() {
 		return q, nil
@@ -108,7 +114,7 @@ func (q *Query) Pipes() searchexpr.Pipes {
 	return q.search.Pipes
 }
 
-// WithoutPipes returns the text before the first bar of a search that has pipes.
+// WithoutPipes returns the terms and filters of a search that has pipes.
 func (q *Query) WithoutPipes() string {
 	before := q.search.Text[:q.search.Pipes.Written[0].From]
 	return before[:strings.LastIndexByte(before, '|')]
@@ -117,7 +123,7 @@ func (q *Query) WithoutPipes() string {
 func (q *Query) text(at searchexpr.Span) string { return q.search.Text[at.From:at.To] }
 
 func (q *Query) setLogQL() error {
-	lines, err := q.linesOf(q.selector, q.search.Nodes)
+	lines, err := q.linesOfPart(new(q.outer()), nil)
 	if err != nil {
 		return err
 	}

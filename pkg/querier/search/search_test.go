@@ -159,7 +159,7 @@ func TestErrors(t *testing.T) {
 		"^OR a":                     "expected a term",
 		"a AND ^AND b":              "expected a term",
 		"a NOT^":                    "expected a term",
-		"a | ^json":                 "unknown pipe",
+		"a | ^spath":                "unknown pipe",
 		"a ^_time:5m":               "time filters",
 		`{env=^} a`:                 "expected",
 		`rate({env="prod"}[1m]^`:    "expected",

@@ -47,9 +47,10 @@ func (a *Advice) suggest(search string, at searchexpr.Span, instead string) {
 type Translation struct {
 	LogQL string `json:"logql"`
 	Advice
-	// Terms are the parts of the search that must all match, as they were typed. It is not nil.
+	// Terms are the parts of the search that must all match, as they were typed. It is not nil. A run of stages
+	// counts as a term, and the terms after it are those of a where.
 	Terms []string `json:"terms"`
-	// Staged is set if the pipes follow a log query with stages. That query is the only term, and no other can follow.
+	// Staged is set if the pipes directly follow a log query with stages. That query is the only term.
 	Staged bool `json:"staged,omitempty"`
 	// Highlights are regular expressions for the text that the search asks for.
 	Highlights []string `json:"highlights,omitempty"`
@@ -73,15 +74,22 @@ func Translate(text string) (Translation, error) {
 
 // Translation returns the answer for a client.
 func (q *Query) Translation(advice *Advice) Translation {
-	out := Translation{LogQL: q.logQL, Advice: *advice, Terms: []string{}, Staged: isStaged(q.selector)}
+	out := Translation{LogQL: q.logQL, Advice: *advice, Terms: []string{}}
 	if q.search == nil {
 		return out
 	}
+	out.Staged = isStaged(q.selector) && q.search.Filters == nil
 	if q.selector != "" {
 		out.Terms = append(out.Terms, strings.TrimSpace(q.selector))
 	}
 	out.Terms = append(out.Terms, typed(q.search, q.search.Nodes)...)
-	out.Highlights = Highlights(q.search.Nodes)
+	for _, f := range q.search.Filters {
+		if f.Where == nil {
+			out.Terms = append(out.Terms, q.text(f.Span))
+		}
+		out.Terms = append(out.Terms, typed(q.search, f.Where)...)
+	}
+	out.Highlights = Highlights(new(q.outer()).terms())
 	for _, m := range asMatchers(q.search) {
 		out.Focus = append(out.Focus, m.String())
 	}
