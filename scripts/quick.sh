@@ -6,7 +6,7 @@
 #                further rounds in which shortcuts are off
 #   model-short  a few random histories of the model test, and all saved histories
 #   smoke        the binary: Loki's recorded answers, a restart, kill -9 on an S3 server, three members, and the
-#                record of readings
+#                records of readings and durations
 set -euo pipefail
 cd "$(dirname "$0")/.."
 part=${1:-}
@@ -20,7 +20,7 @@ export GOCACHE XDG_CACHE_HOME=$PWD/bin/test/cache
 
 comparisons='Test.*(Against(Plain|Lines|WholeChunks)|AgreesWith|RandomSearches).*'
 smoke_tests='TestConformance|TestConformanceFromBucket|TestCrashS3|TestStopAndRestart|TestThreeMembers'
-smoke_tests+='|TestReadings'
+smoke_tests+='|TestReadings|TestPinnedDurations'
 
 # packages_with PATTERN [PACKAGE...] prints the packages that have a matching test. The others need not be linked.
 packages_with() {
