@@ -61,6 +61,7 @@ func TestDropKeepsInferredDurations(t *testing.T) {
 		seconds := model.Pair{Name: "duration_unit", Value: "s"}
 		assert.Empty(t, stored(set, "latency=0.05", seconds), search)
 		assert.NotEmpty(t, stored(set, "duration=2", seconds), search)
+		assert.NotEmpty(t, stored(set, `"GET /a HTTP/1.1" 200 15 0`, seconds), search)
 		assert.Empty(t, stored(set, "cost=3ms", model.Pair{Name: "duration_field", Value: "cost"}), search)
 	}
 

@@ -157,6 +157,9 @@ func (a *Request) readAfter(b []byte, quoted bool, last Part) bool {
 		return true
 	}
 	a.readDuration(b, i, true)
+	if quoted && last == Duration && !a.HasDuration {
+		a.rest = b[i:]
+	}
 	if quoted && last > Client {
 		a.readCombined(b, i)
 	}

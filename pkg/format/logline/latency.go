@@ -29,6 +29,8 @@ type Latency struct {
 	Skipped bool
 	// Compound is set if the field is an array or an object. The other members then describe its first value.
 	Compound bool
+	// Substitute, unless it is empty, is what the queries that name no unit read in place of an Absent duration.
+	Substitute []byte
 }
 
 // UnitSource says how the unit of a duration is known. A greater source is more certain.
@@ -65,6 +67,8 @@ const (
 	Phrase
 	// OtherField is any other field with a name like that of a duration.
 	OtherField
+	// RequestEnd is the integer at the end of an access log. It counts only with a stated unit.
+	RequestEnd
 )
 
 // Form is the way in which a duration appears to the queries that name no unit, such as {{number "duration"}} and
@@ -87,6 +91,13 @@ func (l *Latency) HasLength() bool { return l.Source != NoUnit && !l.Skipped }
 
 // HasUnit reports whether the unit is more than an assumption.
 func (l *Latency) HasUnit() bool { return l.Source > Assumed }
+
+// HasGuessedUnit reports whether the unit of a field is neither written nor stated. An integer under a name of nginx
+// has none of its own, since nginx always writes a fraction.
+func (l *Latency) HasGuessedUnit() bool {
+	isGuess := l.Source == Assumed || l.Source == Known || (l.Source == Written && l.lacksFraction())
+	return isGuess && l.Origin != RequestText
+}
 
 // IsPartOfRequest reports whether the duration belongs to a request, and has a unit there.
 func (l *Latency) IsPartOfRequest() bool {
@@ -140,6 +151,7 @@ func OwnLatency(value []byte) Latency {
 // parseLatency reads a number with or without a unit.
 func parseLatency(value []byte) Latency {
 	l := Latency{Value: value}
+	value = bytes.TrimSpace(value)
 	if last := at(value, len(value)-1); isDigit(last) || last == '.' {
 		if number, err := strconv.ParseFloat(string(value), 64); err == nil {
 			l.Number, l.Unit, l.Source, l.Bare = number, time.Millisecond, Assumed, true

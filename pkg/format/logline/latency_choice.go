@@ -19,7 +19,7 @@ type candidate struct {
 
 // read sets the candidate to a field, and reports whether that field is one.
 func (c *candidate) read(name, value []byte) bool {
-	if !isDigit(at(value, 0)) || !IsLatencyName(name) || NamesStatement(string(name)) {
+	if !isDigit(at(bytes.TrimSpace(value), 0)) || !IsLatencyName(name) || NamesStatement(string(name)) {
 		return false
 	}
 	*c = candidate{Latency: parseLatency(value), name: ReadLatencyName(name)}
@@ -142,7 +142,44 @@ func (cs *candidates) choose(line []byte, inRequest bool, stated time.Duration) 
 		l = withUnit.Latency
 		l.Origin, l.IsStep = RequestField, true
 	}
+	if l.Form == Absent && inRequest {
+		l.Substitute = cs.substitute(line)
+	}
 	return l
+}
+
+// substitute returns the value of a request that goes by names alone: its milliseconds, or else the seconds of a field
+// with a unit. Stored rules compare this value with their thresholds, so a better choice must not leave them without.
+func (cs *candidates) substitute(line []byte) []byte {
+	named, withUnit := cs.best(Assumed, false), cs.best(Written, false)
+	switch {
+	case !named.HasUnit() && named.mayBeMilliseconds(line, true, withUnit):
+		return named.Value
+	case withUnit == nil:
+		return nil
+	}
+	l, from := withUnit.Latency, len(cs.texts)
+	l.Origin = RequestField
+	cs.texts = l.AppendText(cs.texts)
+	return cs.texts[from:]
+}
+
+// farAbove returns a candidate that is many times as long as a duration, and so casts doubt on its choice, or nil.
+func (cs *candidates) farAbove(l *Latency) *candidate {
+	const factor = 10
+	for i := range cs.all {
+		c := &cs.all[i]
+		isRival := !c.IsStep || (l.HasGuessedUnit() && l.Origin == RequestField)
+		sharesUnit := l.Number == 0 || (l.Bare && l.Source != Written)
+		switch {
+		case !isRival || c.aside || bytes.Equal(c.Field, l.Field):
+		case c.HasUnit() && c.In(time.Nanosecond) > factor*l.In(time.Nanosecond):
+			return c
+		case !c.HasUnit() && sharesUnit && c.Number > factor*l.Number && c.Number < ManyMilliseconds:
+			return c
+		}
+	}
+	return nil
 }
 
 // mayBeMilliseconds reports whether a search takes a bare number for the milliseconds of a request. Beside a step that
@@ -192,10 +229,15 @@ func (cs *candidates) unitOfEqual(l *Latency) time.Duration {
 		}
 		length := c.In(time.Nanosecond)
 		for unit := time.Nanosecond; unit <= time.Second && !c.IsStep; unit *= 1000 {
-			if math.Abs(l.Number*float64(unit)-length) < min(float64(time.Millisecond), length/2) {
+			if EqualsIn(l.Number, unit, length) {
 				return unit
 			}
 		}
 	}
 	return 0
+}
+
+// EqualsIn reports whether a bare number, in some unit, is about the nanoseconds of another field.
+func EqualsIn(number float64, unit time.Duration, nanos float64) bool {
+	return math.Abs(number*float64(unit)-nanos) < min(float64(time.Millisecond), nanos/2)
 }

@@ -106,7 +106,7 @@ func (r *Reader) LatencyAround(
 		cs.add(bytesOf(p.Name), bytesOf(p.Value))
 	}
 	if own != "" {
-		l := namedLatency(name, bytesOf(own))
+		l := NamedLatency(name, bytesOf(own))
 		l.Compound = own[0] == '['
 		cs.findUnit(&l, nil, 0)
 		l.Restate(s.Unit)
@@ -114,7 +114,7 @@ func (r *Reader) LatencyAround(
 	}
 
 	l := ofLine()
-	isInferred := l.Origin == Phrase || l.Origin == OtherField
+	isInferred := l.Origin == Phrase || l.Origin == OtherField || l.Origin == RequestEnd
 	if len(cs.all) == 0 || s.Field != "" || (l.Exists() && !isInferred) {
 		return l
 	}
@@ -125,7 +125,7 @@ func (r *Reader) LatencyAround(
 	_, inRequest := fields.Request()
 	other := cs.choose(nil, inRequest, s.Unit)
 	isOfRequest := other.HasUnit() && (inRequest || string(other.Field) == ServedDuration)
-	if l.Origin == Nowhere || (other.Exists() && (isOfRequest || l.Skipped)) {
+	if l.Origin == Nowhere || (other.Exists() && (isOfRequest || l.Skipped || l.Origin == RequestEnd)) {
 		return other
 	}
 	return l
@@ -150,6 +150,11 @@ func (r *Reader) LineLatency(line []byte, s Statement) Latency {
 	if a.HasDuration {
 		return a.latencyInText(s.Unit)
 	}
+	var atEnd Latency
+	if s.Unit != 0 && a.rest != nil {
+		atEnd = integerAtEnd(a.rest)
+		atEnd.Restate(s.Unit)
+	}
 	if format == Text {
 		if l := durationInPhrase(line); l.Exists() {
 			return l
@@ -168,10 +173,25 @@ func (r *Reader) LineLatency(line []byte, s Statement) Latency {
 	if l.Origin == RequestField && a.InText {
 		l.Origin = BesideRequest
 	}
-	if own.Exists() && !l.Exists() {
+	switch {
+	case l.Exists():
+	case own.Exists():
 		return own
+	case atEnd.Exists():
+		return atEnd
 	}
 	return l
+}
+
+// FarLongerField returns a timing field of a line, as name=value, that is many times as long as the line's duration.
+// It returns "" if there is none.
+func (r *Reader) FarLongerField(line []byte, l *Latency) string {
+	r.ofLine.reset()
+	r.findCandidates(line, l.Origin == RequestField)
+	if c := r.ofLine.farAbove(l); c != nil {
+		return string(c.Field) + "=" + string(c.Value)
+	}
+	return ""
 }
 
 // isScalar is false for no value, and for an object, which may have the duration in a field such as duration.ms.
@@ -211,8 +231,8 @@ func (r *Reader) ownName(s Statement) *fieldName {
 	return &r.own
 }
 
-// namedLatency is OwnLatency for a field of any name.
-func namedLatency(name string, value []byte) Latency {
+// NamedLatency is OwnLatency for a field of any name.
+func NamedLatency(name string, value []byte) Latency {
 	l := OwnLatency(value)
 	l.Field = bytesOf(name)
 	if name != Duration.String() {
@@ -229,7 +249,7 @@ func (r *Reader) ownLatency(line []byte, s Statement) (l Latency) {
 	}
 	var before, after []byte
 	r.Values(line, name, func(f *Field) bool {
-		l = namedLatency(name, r.ofLine.keep(f.Value))
+		l = NamedLatency(name, r.ofLine.keep(f.Value))
 		l.Compound = f.InArray || f.Object
 		before, after = line[:f.Key], line[f.To:]
 		return false

@@ -2,6 +2,7 @@ package logline
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -68,6 +69,11 @@ func LoggerMayKnowUnit(mayHave func(key string) bool, hasFractions bool, mayReac
 	return (hasFractions && mayHave("ts")) || (mayHave("time") && mayReach(leastNanoseconds))
 }
 
+// LoggerHasUnit reports whether the logger of a line gives some bare numbers another unit than milliseconds.
+func LoggerHasUnit(line []byte) bool {
+	return cmp.Or(unitOfLogger(line, 0.5), unitOfLogger(line, leastNanoseconds)) != 0
+}
+
 // isOfZap reports whether a line begins as zap writes JSON. Caddy uses that logger.
 func isOfZap(line []byte) bool { return afterKeys(line, `{"level":"`, `","ts":`) != nil }
 
@@ -84,6 +90,30 @@ func afterKeys(line []byte, first, second string) []byte {
 		return rest[end+len(second):]
 	}
 	return nil
+}
+
+// integerAtEnd reads the %D that Apache and Tomcat append to the common or the combined format. rest begins with the
+// size of the response.
+func integerAtEnd(rest []byte) Latency {
+	rest, _, _ = bytes.Cut(rest, []byte{'\n'})
+	size, i := nextField(rest, 0)
+	var previous, last []byte
+	for field, i := nextField(rest, i); len(field) > 0; field, i = nextField(rest, i) {
+		previous, last = last, field
+	}
+	if !isNumber(last) || (!isNumber(size) && string(size) != "-") {
+		return Latency{}
+	}
+	l := parseLatency(last)
+	l.Origin, l.Form, l.Value = RequestEnd, InSeconds, nil
+
+	// Apache's combinedio ends with the bytes of the request and of the response, each with its headers.
+	const leastRequest, mostHeaders = 30, 4096
+	headers := l.Number - parseLatency(size).Number
+	if isNumber(previous) && parseLatency(previous).Number >= leastRequest && headers >= 0 && headers <= mostHeaders {
+		return Latency{}
+	}
+	return l
 }
 
 // durationInPhrase reads PostgreSQL's "duration: 1801.7 ms", Rails' "Completed 200 OK in 12ms" and Phoenix's "Sent 200

@@ -31,6 +31,8 @@ type Request struct {
 
 	// bareUnit is the unit that the format gives a duration in the text, or 0 if the unit is written.
 	bareUnit time.Duration
+	// rest is the text after the status, if that text was searched in vain for a duration.
+	rest []byte
 	// route is the value of RouteAttribute.
 	route []byte
 }

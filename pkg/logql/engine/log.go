@@ -217,7 +217,7 @@ func (q *query) tryLog(ctx context.Context, expr *syntax.LogQuery, req *LogReque
 func filters(stages []syntax.Stage) bool {
 	return slices.ContainsFunc(pipeline.Effective(stages), func(s syntax.Stage) bool {
 		switch s.(type) {
-		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search:
+		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.LabelSearch:
 			return true
 		}
 		return false

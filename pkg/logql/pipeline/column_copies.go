@@ -72,7 +72,7 @@ func (c *copiedFields) add(label string, stages []syntax.Stage) bool {
 // outranks.
 func readsPlainNumber(st *syntax.Extract, name *searchexpr.Name) bool {
 	if name.IsDuration() {
-		return st.ReadsUnit()
+		return st.ReadsUnit() && !st.Durations.States()
 	}
 	isPlain := name.Kind == searchexpr.Field && name.Label == name.Key && !isErrorLabel(name.Label) &&
 		logline.PartNamed(name.Key) != logline.Status

@@ -28,13 +28,21 @@ func KindOf(v string) skipindex.FieldKind {
 	if _, err := strconv.ParseBool(v); err == nil {
 		return skipindex.Boolean
 	}
-	if _, err := time.ParseDuration(v); err == nil {
+	if trimmed := strings.TrimSpace(v); isDuration(trimmed) {
+		if trimmed != v {
+			return skipindex.String // LogQL cannot read "3m\r" as a duration, but would read it as 3 MB.
+		}
 		return skipindex.Duration
 	}
 	if _, ok := SizeWithUnit(v); ok {
 		return skipindex.ByteSize
 	}
 	return skipindex.String
+}
+
+func isDuration(v string) bool {
+	_, err := time.ParseDuration(v)
+	return err == nil
 }
 
 // decimalKind returns the kind of a few digits with at most one point, which most numbers are, and NoKind for other

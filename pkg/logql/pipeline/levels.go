@@ -154,7 +154,7 @@ func labelsReadByStage(st syntax.Stage) (names []string) {
 	switch st := st.(type) {
 	case *syntax.Search, *syntax.LabelSearch, *syntax.Extract:
 		// Loki has no searches, so there is no answer to match.
-		return append(labelsSearchedBy(st), logline.DetectedLevel)
+		return append(labelsSearchedBy(st).names, logline.DetectedLevel)
 	case *syntax.Keep:
 		for _, item := range st.Items {
 			names = append(names, item.Name)

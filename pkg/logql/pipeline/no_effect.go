@@ -28,6 +28,9 @@ func Effective(stages []syntax.Stage) []syntax.Stage {
 // Parses reports whether a stage takes labels from the line.
 func Parses(st syntax.Stage) bool { return parses(st) }
 
+// WritesLine reports whether a stage may leave another line than it was given.
+func WritesLine(st syntax.Stage) bool { return writesLine(st) }
+
 // IsErrorLabel reports whether a label carries the error of a stage, or its details.
 func IsErrorLabel(name string) bool { return isErrorLabel(name) }
 

@@ -92,6 +92,8 @@ func readsLine(st syntax.Stage) bool {
 	switch st := st.(type) {
 	case *syntax.LineFilter, *syntax.LineFormat, *syntax.Decolorize, *syntax.Search:
 		return true
+	case *syntax.LabelSearch:
+		return st.OnlyStatement
 	case *syntax.Extract:
 		return !st.LabelsFirst // That reads the stored line, which no stage changes.
 	case *syntax.LabelFormat:

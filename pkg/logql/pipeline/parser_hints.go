@@ -141,7 +141,7 @@ func stageNeeds(st syntax.Stage) (needs, error) {
 		}
 		return n, nil
 	}
-	return needs{names: labelsSearchedBy(st)}, nil
+	return labelsSearchedBy(st), nil
 }
 
 // forStage returns the hints for the stage at index i.

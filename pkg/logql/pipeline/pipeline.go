@@ -217,7 +217,7 @@ func compileStage(st syntax.Stage, h parserHints) (stage, error) {
 		return searchStage(c, nil), err
 	case *syntax.LabelSearch:
 		c, err := newClause(&syntax.Search{Search: st.Search})
-		return labelSearchStage(c), err
+		return labelSearchStage(st, c), err
 	case *syntax.Extract:
 		return extractStage(st, nil), nil
 	case *syntax.JSONParser:

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
@@ -24,7 +25,7 @@ func appendConverted(dst []byte, st *syntax.Extract, value string) []byte {
 	case !isNumber:
 		return dst
 	case q.Unit == searchexpr.Plain && st.Args == nil:
-		return append(dst, value...)
+		return append(dst, strings.TrimSpace(value)...)
 	}
 	return appendExtracted(dst, st, q.Base())
 }

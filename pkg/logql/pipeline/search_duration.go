@@ -13,8 +13,6 @@ import (
 
 // Package logline decides what the duration of an entry is. This file compares and converts the result.
 
-func (e *entryReader) statement() logline.Statement { return logline.StatementOf(e.s.stream, e.s.meta) }
-
 // duration returns the duration of the entry. known is false if the columns do not suffice.
 func (e *entryReader) duration(s logline.Statement) (l logline.Latency, known bool) {
 	known = true
@@ -26,7 +24,7 @@ func (e *entryReader) duration(s logline.Statement) (l logline.Latency, known bo
 		return ofLine
 	})
 	known = known && (e.columns == nil || !l.Compound)
-	if e.labelsFirst {
+	if e.labelsFirst || e.durations.Field {
 		l = e.stageDuration(l, s)
 	}
 	return l, known
@@ -63,6 +61,8 @@ func (t *term) isCertain(cpu *cpupool.Slot, l logline.Latency, accepted bool) bo
 	switch {
 	case l.Origin == logline.Nowhere:
 		return true
+	case l.Origin == logline.RequestEnd:
+		return false
 	case l.IsStep:
 		return l.Origin == logline.OtherField // Outside of a request, the field measures something else.
 	case l.Source == logline.Stated:
@@ -128,10 +128,17 @@ func extractsDuration(st *syntax.Extract, name *searchexpr.Name) bool {
 	return st.Convert != "" && name.IsDuration()
 }
 
+// takesLabelAsWritten reports whether an extraction of the duration reads a stage's label like that of any field.
+func (e *entryReader) takesLabelAsWritten(st *syntax.Extract) bool {
+	if st.ReadsUnit() || e.stageLabel(&durationName) == "" {
+		return false
+	}
+	return !st.ReadsStatement() || e.durationLabel(e.statement()) != ""
+}
+
 // appendDuration appends what an extraction makes of the duration of the entry.
 func (e *entryReader) appendDuration(dst []byte, st *syntax.Extract, name *searchexpr.Name) (_ []byte, known bool) {
-	// A number without a unit is compared with the threshold of some stored rule, so no label may change it.
-	keepsNumbers := !st.ReadsUnit() && st.Convert != syntax.ToValue && st.Convert != syntax.ToValues
+	keepsNumbers := !st.ReadsStatement()
 	var s logline.Statement
 	if !keepsNumbers {
 		s = e.statement()
@@ -139,6 +146,8 @@ func (e *entryReader) appendDuration(dst []byte, st *syntax.Extract, name *searc
 	l, known := e.duration(s)
 
 	switch {
+	case known && keepsNumbers && len(l.Substitute) > 0:
+		return appendConverted(dst, st, text(l.Substitute)), true
 	case !known, !l.Exists(), keepsNumbers && l.Form == logline.Absent, st.In != 0 && !l.HasLength():
 		return dst, known
 	case st.Convert == syntax.ToTimeUnit:

@@ -3,18 +3,18 @@ package pipeline
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"logstore/pkg/format/logline"
-	"logstore/pkg/format/skipindex"
-	"logstore/pkg/format/skipindex/column"
 )
 
 // The column of durationQuestion has the result of logline.Reader.LineLatency without a statement, so it depends on the
 // lines alone. A statement is applied when the column is read.
 //
-// A value in the cache is latencyMark, and for a duration two bytes of facts and the number. A column of a skip index
-// has the values of the field duration instead, which are valid UTF-8 and so lack that mark.
+// A value in the cache is latencyMark, and for a duration two bytes of facts, the number, and after a space its
+// substitute. A column of a skip index has the values of the field duration instead, which are valid UTF-8 and so lack
+// that mark.
 
 var durationQuestion = question{latencyOfLine, logline.Duration.String()}
 
@@ -43,7 +43,11 @@ func appendLatency(dst []byte, l *logline.Latency) []byte {
 	if l.Origin == logline.OwnField {
 		return append(dst, l.Value...)
 	}
-	return strconv.AppendFloat(dst, l.Number, 'g', -1, 64)
+	dst = strconv.AppendFloat(dst, l.Number, 'g', -1, 64)
+	if len(l.Substitute) > 0 {
+		dst = append(append(dst, ' '), l.Substitute...)
+	}
+	return dst
 }
 
 // latencyIn reads a value of the column that is not unread.
@@ -58,7 +62,12 @@ func latencyIn(value string) (l logline.Latency) {
 		return l
 	}
 	facts, unitAndFlags := value[1], value[2]
-	l = logline.OwnLatency(raw(value[header:]))
+	number, substitute := value[header:], ""
+	if logline.Origin(facts>>5) != logline.OwnField {
+		number, substitute, _ = strings.Cut(number, " ")
+	}
+	l = logline.OwnLatency(raw(number))
+	l.Substitute = raw(substitute)
 	l.Origin, l.Source, l.Form = logline.Origin(facts>>5), logline.UnitSource(facts>>2&7), logline.Form(facts&3)
 	l.Unit = latencyUnits[unitAndFlags>>4&3]
 	for i, flag := range flagsOf(&l) {
@@ -80,38 +89,6 @@ func (e *entryReader) columnLatency(s logline.Statement) (l logline.Latency, kno
 	namesOtherField := s.Field != "" && (s.Field != durationQuestion.name || l.Origin != logline.OwnField)
 	mayAdmitBetterField := s.Unit != 0 && l.IsStep
 	l.Restate(s.Unit)
-	return l, !namesOtherField && !mayAdmitBetterField
-}
-
-// mayShowUnit reports whether a line of a block may show the unit of a bare number in its field duration. The stored
-// column of that field does not suffice then.
-func mayShowUnit(b *skipindex.Block) (found bool) {
-	parser, _, _ := mainParser(b)
-	own, _ := b.Field(parser, durationQuestion.name)
-	if own.Column == nil || own.Kind == skipindex.Duration {
-		return false
-	}
-
-	listed := b.EachField(func(f *skipindex.Field) {
-		if name := raw(f.Name); f.Parser == parser && f.Name != durationQuestion.name && logline.IsLatencyName(name) {
-			isBare := f.Kind == skipindex.Int || f.Kind == skipindex.Float
-			found = found || logline.UnitOfName(name) != 0 || (!isBare && logline.NamesWholeWork(name))
-		}
-	})
-	if found || !listed || b.Coverage(parser) != skipindex.Complete {
-		return true
-	}
-
-	mayHave := func(key string) bool {
-		_, presence := b.Field(parser, key)
-		return presence != skipindex.Absent
-	}
-	mayReach := func(bound float64) bool {
-		var c column.Column
-		return !c.DecodeValues(own.Column) || slices.ContainsFunc(c.Values, func(value string) bool {
-			number, err := parseNumber(value)
-			return err == nil && number >= bound
-		})
-	}
-	return parser == skipindex.JSON && logline.LoggerMayKnowUnit(mayHave, own.Kind != skipindex.Int, mayReach)
+	mayEndInInteger := s.Unit != 0 && !l.Exists() && e.outline().status() != ""
+	return l, !namesOtherField && !mayAdmitBetterField && !mayEndInInteger
 }

@@ -22,6 +22,8 @@ type entryReader struct {
 	scratch []byte
 	// labelsFirst is set if the labels of stages count (search_labels.go).
 	labelsFirst bool
+	durations   syntax.DurationLabels
+	fieldLabel  []byte
 }
 
 // searchStage returns the stage that keeps the entries for which a clause holds.
@@ -300,7 +302,7 @@ func extractStage(st *syntax.Extract, columns *Columnar) stage {
 	name := searchexpr.NameOf(st.Name)
 	part := logline.PartNamed(name.Key)
 	return func(s *Stream) boundStage {
-		e := &entryReader{s: s, columns: columns, labelsFirst: st.LabelsFirst}
+		e := &entryReader{s: s, columns: columns, labelsFirst: st.LabelsFirst, durations: st.Durations}
 		target := s.pin(st.Label)
 		var converted []byte
 		return func(line []byte) ([]byte, bool) {
@@ -313,7 +315,7 @@ func extractStage(st *syntax.Extract, columns *Columnar) stage {
 			switch {
 			case st.Request:
 				value, known = e.requestPart(part)
-			case extractsDuration(st, &name) && (st.ReadsUnit() || e.stageLabel(&name) == ""):
+			case extractsDuration(st, &name) && !e.takesLabelAsWritten(st):
 				converted, known = e.appendDuration(converted[:0], st, &name)
 				value = text(converted)
 			case st.Convert == syntax.ToValues:

@@ -1,40 +1,61 @@
 package pipeline
 
 import (
+	"cmp"
 	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
 // This file has what syntax.LabelSearch and Extract.LabelsFirst add to searches: a label that a stage has set hides all
 // other places of its name. Neither the stream nor a skip index can tell what stages will set, so these searches have
 // none of the shortcuts of search_plan.go.
 
-func labelSearchStage(c *clause) stage {
+func labelSearchStage(st *syntax.LabelSearch, c *clause) stage {
 	return func(s *Stream) boundStage {
-		e := &entryReader{s: s, labelsFirst: true}
+		e := &entryReader{s: s, labelsFirst: !st.OnlyStatement, durations: st.Durations}
+		rest := c
+		if st.OnlyStatement {
+			rest, _ = c.within(s.stream)
+		}
 		return func(line []byte) ([]byte, bool) {
 			e.line = s.stored
-			return line, e.holds(c) == yes
+			if st.OnlyStatement {
+				e.line = line
+			}
+			return line, e.holds(rest) == yes
 		}
 	}
 }
 
 // labelsSearchedBy returns the labels that a search or an extraction takes from other stages.
-func labelsSearchedBy(st syntax.Stage) (names []string) {
+func labelsSearchedBy(st syntax.Stage) (n needs) {
+	var d syntax.DurationLabels
 	switch st := st.(type) {
 	case *syntax.Extract:
+		d = st.Durations
 		if st.LabelsFirst {
-			return []string{searchexpr.NameOf(st.Name).Label}
+			n = n.with(searchexpr.NameOf(st.Name).Label)
 		}
 	case *syntax.LabelSearch:
+		d = st.Durations
 		for _, t := range syntax.SearchedTerms([]syntax.Stage{st}) {
-			names = append(names, t.Label)
+			n.names = append(n.names, t.Label)
 		}
 	}
-	return names
+	if d.Unit {
+		n = n.with(logline.DurationUnitLabel)
+	}
+	if d.Field {
+		n = n.with(logline.DurationFieldLabel, cmp.Or(d.FieldLabel, logline.DurationFieldLabel))
+		n.all = d.FieldLabel == ""
+	}
+	return n
 }
 
 // stageLabel returns the value that a stage has given to the label of a name, or "".
@@ -69,17 +90,71 @@ func (e *entryReader) matchesLabels(t *term) truth {
 
 var durationName = searchexpr.NameOf(logline.Duration.String())
 
+// statingLabel returns the value that a stage has given to a label, if a stage names that label.
+func (e *entryReader) statingLabel(isNamed bool, label string) string {
+	if !isNamed {
+		return ""
+	}
+	if sl := e.s.byName[label]; sl != nil && sl.seq == e.s.seq && sl.cat == catParsed {
+		return sl.val
+	}
+	return ""
+}
+
+// statement returns what the stages state about the duration, or else what the entry states.
+func (e *entryReader) statement() logline.Statement {
+	s := logline.StatementOf(e.s.stream, e.s.meta)
+	if !e.durations.States() {
+		return s
+	}
+	var staged logline.Statement
+	staged.Add(logline.DurationUnitLabel, e.statingLabel(e.durations.Unit, logline.DurationUnitLabel))
+	staged.Add(logline.DurationFieldLabel, e.statingLabel(e.durations.Field, logline.DurationFieldLabel))
+	return logline.Statement{Unit: cmp.Or(staged.Unit, s.Unit), Field: cmp.Or(staged.Field, s.Field)}
+}
+
+// durationLabel returns the label duration that a stage has set, or "". A parser's copy of the field does not count
+// if another field is stated.
+func (e *entryReader) durationLabel(s logline.Statement) string {
+	if s.Field != "" && s.Field != durationName.Label && !e.durations.Duration {
+		return ""
+	}
+	return e.stageLabel(&durationName)
+}
+
 // stageDuration returns the duration that a stage has set, given that of the stored entry. If a parser has only copied
 // its number, it keeps its unit.
 func (e *entryReader) stageDuration(stored logline.Latency, s logline.Statement) logline.Latency {
-	value := e.stageLabel(&durationName)
+	name, value := durationName.Label, e.durationLabel(s)
+	if value == "" && e.statingLabel(e.durations.Field, logline.DurationFieldLabel) != "" {
+		e.fieldLabel = logline.AppendName(e.fieldLabel[:0], raw(s.Field))
+		name = text(e.fieldLabel)
+		value = e.statingLabel(true, name)
+	}
 	if value == "" {
 		return stored
 	}
-	own := logline.OwnLatency(raw(value))
+	own := logline.NamedLatency(name, raw(value))
 	if own.Bare && stored.HasLength() && own.Number == stored.Number {
 		return stored
 	}
 	own.Restate(s.Unit)
 	return own
+}
+
+// DurationAfter returns the duration that a search finds after some stages, and the statement that applies to it.
+// parsed has the labels that these stages have given to the stored entry.
+func DurationAfter(
+	stages syntax.DurationLabels, stream, metadata, parsed labels.Labels, line string,
+) (logline.Latency, logline.Statement) {
+	s := &Stream{stream: stream}
+	s.byName = map[string]*slot{}
+	s.seq++
+	metadata.Range(func(l labels.Label) { s.meta = append(s.meta, model.Pair{Name: l.Name, Value: l.Value}) })
+	parsed.Range(func(l labels.Label) { s.set(s.slotFor(l.Name), catParsed, l.Value) })
+
+	e := &entryReader{s: s, line: raw(line), labelsFirst: true, durations: stages}
+	statement := e.statement()
+	l, _ := e.duration(statement)
+	return l, statement
 }

@@ -278,7 +278,7 @@ func (t *term) passes(cpu *cpupool.Slot, test *valueTest, value string) bool {
 		}
 		return ok
 	case test.Number != nil:
-		d, ok := searchexpr.ParseDecimal(value)
+		d, ok := searchexpr.ParseDecimal(strings.TrimSpace(value))
 		return ok && d == *test.Number
 	case test.level != logline.NoLevel:
 		// Loki's levels include those of syslog that count as them.

@@ -97,8 +97,9 @@ func (s Scale) convert(q Quantity, unit Unit) Quantity {
 	return Quantity{Value: math.Round(q.Value * factor), Unit: unit}
 }
 
-// ParseQuantity reads a number, a duration or a size.
+// ParseQuantity reads a number, a duration or a size. It ignores white space around them.
 func ParseQuantity(text string) (Quantity, bool) {
+	text = strings.TrimSpace(text)
 	letters := false
 	for i := range len(text) {
 		c := text[i]

@@ -19,11 +19,13 @@ type logParts struct {
 	// selectorEnd and stageEnds are the offsets in the text at which the selector and each stage end.
 	selectorEnd int
 	stageEnds   []int
+	durations   DurationLabels
 }
 
 // addStage adds the stage that was read last.
 func (p *parser) addStage(parts *logParts, stage Stage) {
-	parts.query.Stages = append(parts.query.Stages, stage)
+	parts.query.Stages = append(parts.query.Stages, parts.durations.Apply(stage))
+	parts.durations.add(stage)
 	parts.stageEnds = append(parts.stageEnds, p.tokens[p.at-1].end)
 }
 

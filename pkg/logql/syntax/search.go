@@ -51,7 +51,13 @@ type Search struct {
 
 // LabelSearch is a search in which the labels that stages have set come first. Words and other names are looked up in
 // the stored entry, even if a stage has replaced the line. Unlike a Search it cannot move ahead of other stages.
-type LabelSearch struct{ *searchexpr.Search }
+type LabelSearch struct {
+	*searchexpr.Search
+	Durations DurationLabels
+	// OnlyStatement is set for a Search that cannot move, because a stage before it states the duration. It sees no
+	// other label of a stage.
+	OnlyStatement bool
+}
 
 // SearchIn returns the search of a Search or a LabelSearch, and nil for any other stage.
 func SearchIn(stage Stage) *searchexpr.Search {
@@ -78,6 +84,7 @@ type Extract struct {
 	In time.Duration
 	// LabelsFirst is set if the name is looked up as in a LabelSearch.
 	LabelsFirst bool
+	Durations   DurationLabels
 }
 
 // The conversions of an Extract, by the names of their functions.
@@ -104,6 +111,12 @@ const AnyUnit = "any"
 // ReadsUnit reports whether the result depends on the unit of a bare duration.
 func (s *Extract) ReadsUnit() bool { return s.In != 0 || s.Convert == ToTimeUnit }
 
+// ReadsStatement reports whether the labels duration_unit and duration_field apply. A number without a unit is compared
+// with the threshold of some stored rule, so no label may change it.
+func (s *Extract) ReadsStatement() bool {
+	return s.ReadsUnit() || s.Convert == ToValue || s.Convert == ToValues
+}
+
 // MaxDigits is the number of significant digits that every float keeps.
 const MaxDigits = 15
 
@@ -112,11 +125,14 @@ func (*Extract) stage()     {}
 func (*LabelSearch) stage() {}
 
 func (s *LabelSearch) String() string {
-	return "| " + searchLabel + "=~" + readable(labelsMark+" "+s.Text)
+	if s.OnlyStatement {
+		return (&Search{Search: s.Search}).String()
+	}
+	return "| " + searchLabel + "=~" + Readable(labelsMark+" "+s.Text)
 }
 
 func (s *Search) String() string {
-	return "| " + searchLabel + "=~" + readable(searchMark+" "+s.Text)
+	return "| " + searchLabel + "=~" + Readable(searchMark+" "+s.Text)
 }
 
 func (s *Extract) String() string {
@@ -134,11 +150,11 @@ func (s *Extract) String() string {
 	if s.LabelsFirst {
 		call = append(call, ".")
 	}
-	return "| label_format " + s.Label + "=" + readable("{{"+strings.Join(call, " ")+"}}")
+	return "| label_format " + s.Label + "=" + Readable("{{"+strings.Join(call, " ")+"}}")
 }
 
-// readable returns a string of LogQL, in backquotes if that spares escapes.
-func readable(text string) string {
+// Readable returns a string of LogQL, in backquotes if that spares escapes.
+func Readable(text string) string {
 	if strings.ContainsAny(text, `"\`) && strconv.CanBackquote(text) {
 		return "`" + text + "`"
 	}
@@ -172,7 +188,7 @@ func (p *parser) parseSearch() (Stage, error) {
 		}
 	}
 	if labelsFirst {
-		return &LabelSearch{search}, nil
+		return &LabelSearch{Search: search}, nil
 	}
 	return &Search{Search: search}, nil
 }

@@ -68,6 +68,7 @@ func (n *numbers) isNumeric() bool { return len(n.samples) > 10*n.texts }
 // parseNumber reads a number, a duration in seconds, or a size in bytes.
 func parseNumber(text string) (value float64, unit string, ok bool) {
 	const longest = 24
+	text = strings.TrimSpace(text)
 	if text == "" || len(text) > longest || !isDigit(text[0]) && text[0] != '-' {
 		return 0, "", false
 	}

@@ -35,8 +35,9 @@ type gauge struct {
 }
 
 // inSeconds returns the gauge for the durations that searches find in the entries with a field.
-func inSeconds(field string) gauge {
-	own := &syntax.Extract{Label: "__field__", Name: field}
+// convert is the conversion by which that field is looked up.
+func inSeconds(field, convert string) gauge {
+	own := &syntax.Extract{Label: "__field__", Name: field, Convert: convert}
 	number := &syntax.Extract{
 		Label:   "__value_seconds",
 		Name:    logline.Duration.String(),
@@ -79,7 +80,7 @@ func (r *reader) gaugeOf(ctx context.Context, service string, fields []engine.Ca
 	}
 	switch {
 	case len(known) > 1:
-		g = inSeconds(f.Name)
+		g = inSeconds(f.Name, "")
 	case known[g.unit] >= assumed: // The shortest nanoseconds of slog, for one, do not show their unit.
 	case tally.InDoubt():
 		g.unit = 0
@@ -107,7 +108,11 @@ func (r *reader) statedGauge(
 		return r.gaugeOf(ctx, service, fields)
 	}
 	name := slices.MaxFunc(slices.Sorted(maps.Keys(counts)), func(a, b string) int { return counts[a] - counts[b] })
-	return inSeconds(cmp.Or(name, logline.Duration.String())), nil
+	isAtEnd := func(d meaning.Duration) bool { return d.Origin == logline.RequestEnd }
+	if name == "" && slices.ContainsFunc(durations, isAtEnd) {
+		return inSeconds(logline.Duration.String(), syntax.ToValue), nil // No field has such a duration.
+	}
+	return inSeconds(cmp.Or(name, logline.Duration.String()), ""), nil
 }
 
 // newestDurations returns the durations of a service's newest entries that have a field.

@@ -108,7 +108,7 @@ func DurationOf(stream, metadata labels.Labels, line string) Duration {
 		return Duration{}
 	}
 	d := Duration{Name: string(l.Field), Value: string(l.Value), Latency: l}
-	d.Field, d.Latency.Value = nil, nil
+	d.Field, d.Latency.Value, d.Substitute = nil, nil, nil
 	if d.Name == "" {
 		d.Value = time.Duration(l.In(time.Nanosecond)).String()
 	}

@@ -60,8 +60,11 @@ func (l *Line) durationFor(st *syntax.Extract) []found {
 		return logline.NamesStatement(p.Name)
 	})
 	d := new(logline.Reader).Latency(stream, metadata, []byte(l.Text))
-	if st.In != 0 || d.Form == logline.Absent {
+	if st.In != 0 {
 		return nil
+	}
+	if d.Form == logline.Absent {
+		return nonEmpty(string(d.Substitute))
 	}
 	return nonEmpty(string(d.AppendText(nil)))
 }

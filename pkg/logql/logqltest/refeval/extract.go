@@ -55,6 +55,7 @@ func convertField(st *syntax.Extract, values []found) (text string) {
 		if q.Unit != searchexpr.Plain {
 			return strconv.FormatFloat(q.Base(), 'g', -1, 64)
 		}
+		return strings.TrimSpace(values[0].text)
 	}
 	return values[0].text
 }

@@ -189,7 +189,7 @@ func passes(t *searchexpr.Term, test *searchexpr.Test, v found) bool {
 		violated := func(b searchexpr.Bound) bool { return !b.Holds(quantity, t.Scale()) }
 		return ok && !slices.ContainsFunc(test.Bounds, violated)
 	case test.Number != nil:
-		number, ok := searchexpr.ParseDecimal(v.text)
+		number, ok := searchexpr.ParseDecimal(strings.TrimSpace(v.text))
 		return ok && number == *test.Number
 	case aboutLevel && logline.LevelOfName([]byte(test.Text)) != logline.NoLevel:
 		return logline.LevelOfName([]byte(v.text)).Class() == logline.LevelOfName([]byte(test.Text)).Class()

@@ -1,0 +1,98 @@
+package syntax
+
+import (
+	"slices"
+	"strings"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
+)
+
+// DurationLabels says which labels about durations the earlier stages of a query set by name. A parser that copies all
+// fields of a line names none, so adding it to a query changes neither the field nor the unit of a duration.
+//
+// The value follows from the stages, and has no syntax.
+type DurationLabels struct {
+	// Unit and Field are set for the labels duration_unit and duration_field.
+	Unit  bool
+	Field bool
+	// FieldLabel is the label of the stated field. It is empty unless the query gives the field's name as a constant.
+	FieldLabel string
+	// Duration is set for the label duration.
+	Duration bool
+}
+
+// DurationLabelsOf returns the labels that some stages set.
+func DurationLabelsOf(stages []Stage) (d DurationLabels) {
+	for _, stage := range stages {
+		d.add(stage)
+	}
+	return d
+}
+
+// States reports whether a stage states the unit or the field.
+func (d DurationLabels) States() bool { return d.Unit || d.Field }
+
+func (d *DurationLabels) add(stage Stage) {
+	d.Unit = d.Unit || setsByName(stage, logline.DurationUnitLabel)
+	d.Duration = d.Duration || setsByName(stage, logline.Duration.String())
+	if !setsByName(stage, logline.DurationFieldLabel) {
+		return
+	}
+	d.Field = true
+	d.FieldLabel = ""
+	if format, ok := stage.(*LabelFormat); ok {
+		for _, op := range format.Ops {
+			if op.Name == logline.DurationFieldLabel && !op.Rename && !strings.Contains(op.Value, "{{") {
+				d.FieldLabel = string(logline.AppendName(nil, []byte(op.Value)))
+			}
+		}
+	}
+}
+
+func setsByName(stage Stage, label string) bool {
+	names := func(e Extraction) bool {
+		isCopy := label == logline.Duration.String() && e.Expression == label
+		return e.Name == label && !isCopy
+	}
+	switch stage := stage.(type) {
+	case *LabelFormat:
+		return slices.ContainsFunc(stage.Ops, func(op LabelFormatOp) bool { return op.Name == label })
+	case *Extract:
+		return stage.Label == label && stage.Name != label // A table groups by a field under its own name.
+	case *JSONParser:
+		return slices.ContainsFunc(stage.Extractions, names)
+	case *LogfmtParser:
+		return slices.ContainsFunc(stage.Extractions, names)
+	case *RegexpParser:
+		return strings.Contains(stage.Pattern, "<"+label+">")
+	case *PatternParser:
+		return strings.Contains(stage.Pattern, "<"+label+">")
+	}
+	return false
+}
+
+// Apply returns the stage that reads durations with these labels. It may change its argument.
+func (d DurationLabels) Apply(stage Stage) Stage {
+	if d == (DurationLabels{}) {
+		return stage
+	}
+	searchesDuration := slices.ContainsFunc(SearchedTerms([]Stage{stage}), func(t *searchexpr.Term) bool {
+		return t.IsDuration()
+	})
+	switch stage := stage.(type) {
+	case *Extract:
+		if name := searchexpr.NameOf(stage.Name); name.IsDuration() && stage.ReadsStatement() {
+			stage.Durations = d
+		}
+	case *LabelSearch:
+		if searchesDuration {
+			stage.Durations = d
+		}
+	case *Search:
+		if searchesDuration && d.States() {
+			return &LabelSearch{Search: stage.Search, Durations: d, OnlyStatement: true}
+		}
+	}
+	return stage
+}
