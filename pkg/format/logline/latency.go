@@ -196,8 +196,6 @@ type UnitTally struct {
 	small       int
 	large       int
 	hasFraction bool
-	// longSeconds is the number of long durations among those that a logger makes seconds, less the short ones.
-	longSeconds int
 	// contradicted is set by a number that is too large for milliseconds, or that is known to have another unit.
 	contradicted bool
 }
@@ -208,11 +206,6 @@ func (t *UnitTally) Add(l *Latency) {
 	switch {
 	case l.Source == Known && l.Origin != RequestText && l.Unit != time.Millisecond:
 		t.contradicted = true
-		if l.Unit == time.Second && l.Number >= fewSeconds {
-			t.longSeconds++
-		} else {
-			t.longSeconds--
-		}
 	case l.Source == Assumed && l.Number != 0:
 		t.assumed++
 		t.hasFraction = t.hasFraction || l.Number != math.Trunc(l.Number)
@@ -231,6 +224,3 @@ func (t *UnitTally) InDoubt() bool {
 	likeFinerUnit := 2*t.large > t.assumed
 	return t.assumed > 0 && (t.contradicted || likeSeconds || likeFinerUnit)
 }
-
-// SecondsInDoubt reports whether numbers are read as the seconds of their logger, but look like milliseconds.
-func (t *UnitTally) SecondsInDoubt() bool { return t.longSeconds > 0 }

@@ -74,6 +74,7 @@ func (q *Query) Advise(ctx context.Context, store Querier, interval model.Interv
 // taken are the fields whose values a subsearch takes.
 func (a *adviser) advisePart(p part, taken ...string) {
 	a.part = &p
+	a.checkedDurations = false
 	a.selector = p.selector
 	if !a.adviseNodes(p.nodes) || !a.adviseFilters(p.filters) {
 		return

@@ -76,7 +76,8 @@ func withExtract(query *syntax.LogQuery, x syntax.Extract, unit time.Duration) *
 			at = group
 		}
 		before := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages[:at]}
-		query = withStages(withStages(before, &stage), query.Stages[at:]...)
+		stated := syntax.DurationLabelsOf(before.Stages).Apply(&stage)
+		query = withStages(withStages(before, stated), query.Stages[at:]...)
 	}
 	return query
 }

@@ -6,66 +6,57 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/logline/meaning"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
-// doubt is a reason for a note on the durations of a service.
-type doubt int
+// This file finds what is guessed about the durations of a service. durations_note.go words the result.
 
-const (
-	unitAssumed doubt = iota
-	unitUnlikely
-	secondsUnlikely
-	unitUnknown
-	onlyStep
-	otherField
-	noStatedField
-	noDuration
-	invalidUnit
-	invalidField
-	doubts
-)
-
-// doubtTexts has a sentence for each doubt, with a place for its services.
-var doubtTexts = [doubts]string{
-	unitAssumed:     "Durations without a unit are taken as milliseconds in %s.",
-	unitUnlikely:    "Durations without a unit are taken as milliseconds in %s, but that looks wrong.",
-	secondsUnlikely: "Durations without a unit are taken as seconds in %s, but that may be wrong.",
-	unitUnknown:     "Durations of an unknown unit are skipped in %s.",
-	onlyStep:        "In %s, the duration may cover only one step of the request.",
-	otherField:      "In %s, a field is not used as the duration, because it may measure something else.",
-	noStatedField:   "In %s, none of the newest lines has a duration in the configured field.",
-	noDuration:      "No duration is recognised in the newest lines of %s.",
-	invalidUnit:     "An invalid duration unit is ignored in %s.",
-	invalidField:    "An invalid name for the duration field is ignored in %s.",
+// guess is a bare number of a field, and the unit in which it is read.
+type guess struct {
+	field string
+	value string
+	unit  time.Duration
 }
 
-// remedies has one note for each label, with the doubts that the label settles.
-var remedies = []struct {
-	doubts []doubt
-	advice string
-}{
-	{
-		[]doubt{invalidUnit, unitUnlikely, secondsUnlikely, unitUnknown, unitAssumed},
-		"To state the unit, set the label duration_unit to ns, us, ms or s.",
-	},
-	{
-		[]doubt{invalidField, noStatedField, onlyStep, otherField, noDuration},
-		"To choose the field, set the label duration_field to its name.",
-	},
+// durationCheck collects the doubts about the entries of one service.
+type durationCheck struct {
+	service string
+	stages  syntax.DurationLabels
+	// usesUnits is false if bare numbers are compared as they are written.
+	usesUnits bool
+
+	// examples has a field that shows the reason of each doubt.
+	examples map[doubt]string
+	// guesses has one value for each field and unit.
+	guesses []guess
+	tally   logline.UnitTally
+	// compared counts the durations of each field, and farBelow those of them that another field far exceeds.
+	compared map[string]int
+	farBelow map[string]int
+	// timed is set if a line without a duration seems to have one.
+	timed bool
+	// loggerHasUnit is set if the unit of a guess depends on the size of its number.
+	loggerHasUnit bool
 }
+
+// mentionsTime matches a measured length of time in any notation, and the header of MySQL's slow queries.
+var mentionsTime = regexp.MustCompile(
+	`\b\d[\d.]* ?[mnuµ]?s\b|\b\d+\.\d+ ?(?:secs?|seconds)\b|[a-z]_?[tT]ime"?[:=] ?\d{1,6}\b`)
 
 // checkDurations names the services whose durations may be misread or missed, among the lines of some terms. usesUnits
 // is false if bare numbers are compared as they are written.
 func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
-	// The samples would have the lines that the stages make, but durations are read in the stored ones.
-	if a.checkedDurations || slices.ContainsFunc(look.query().Stages, replacesLine) {
+	if a.checkedDurations {
 		return
 	}
 	a.checkedDurations = usesUnits
@@ -78,103 +69,163 @@ func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
 		a.note("Some services could not be checked for durations that may be misread: %v", err)
 	}
 
-	var named [doubts][]string
+	stages := syntax.DurationLabelsOf(look.query().Stages)
+	var checks []*durationCheck
 	for i := range samples {
-		for d, example := range judgeDurations(&samples[i]) {
-			named[d] = append(named[d], samples[i].name+example)
+		c := &durationCheck{
+			service:   samples[i].name,
+			stages:    stages,
+			usesUnits: usesUnits,
+			examples:  map[doubt]string{},
+			compared:  map[string]int{},
+			farBelow:  map[string]int{},
+		}
+		c.addAll(samples[i].streams)
+		if c.loggerHasUnit && c.inTwoUnits() == nil {
+			c.addOtherUnits(look, terms)
+		}
+		c.conclude()
+		checks = append(checks, c)
+	}
+	a.noteDurations(checks)
+}
+
+// addOtherUnits adds a line in each unit that the newest lines lack. Few lines may have it, such as health checks.
+func (c *durationCheck) addOtherUnits(look lookups, terms []string) {
+	lines := withField(look.linesOfService(c.service, terms), unitLabel, logline.Duration.String(), syntax.ToUnit)
+	// The note is right without these lines, so errors are ignored.
+	res, _ := look.querier.Query(look.ctx, engine.CountRequest(lines, look.interval, unitLabel))
+	counts, _ := res.Value.(engine.Vector)
+	for i := range counts {
+		symbol := counts[i].Labels.Get(unitLabel)
+		unit := logline.UnitOfSymbol(symbol)
+		if unit == 0 || slices.ContainsFunc(c.guesses, func(g guess) bool { return g.unit == unit }) {
+			continue
+		}
+		inUnit := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, unitLabel, symbol)}
+		c.addAll(look.newestStored(withStages(lines, &syntax.LabelFilterStage{Filter: inUnit}), 1))
+	}
+}
+
+func (c *durationCheck) addAll(streams engine.Streams) {
+	for stream, entry := range (&serviceSample{streams: streams}).entries {
+		c.add(stream, entry)
+	}
+}
+
+func (c *durationCheck) doubt(d doubt, example string) {
+	c.examples[d] = cmp.Or(c.examples[d], example)
+}
+
+func pair(name, value string) string {
+	return name + "=" + truncate.Prefix(strings.TrimSpace(value), 20)
+}
+
+func (c *durationCheck) add(stream labels.Labels, entry *engine.LogEntry) {
+	check := func(l labels.Label) {
+		switch valid := new(logline.Statement).Add(l.Name, l.Value); {
+		case valid:
+		case l.Name == logline.DurationUnitLabel:
+			c.doubt(invalidUnit, pair(l.Name, l.Value))
+		default:
+			c.doubt(invalidField, pair(l.Name, l.Value))
 		}
 	}
-	if !usesUnits {
-		named[unitAssumed], named[unitUnlikely], named[secondsUnlikely] = nil, nil, nil
+	stream.Range(check)
+	entry.Metadata.Range(check)
+	if c.stages.States() {
+		entry.Parsed.Range(check)
 	}
-	for _, remedy := range remedies {
-		var sentences []string
-		for _, d := range remedy.doubts {
-			if named[d] != nil {
-				sentences = append(sentences, fmt.Sprintf(doubtTexts[d], strings.Join(named[d], ", ")))
-			}
+
+	line := storedLine(entry)
+	l, stated := pipeline.DurationAfter(c.stages, stream, entry.Metadata, entry.Parsed, line)
+	field := string(l.Field)
+	example := pair(field, string(l.Value))
+	if l.HasLength() {
+		c.compared[field]++
+		c.tally.Add(&l)
+	}
+	if isChosen := stated.Field != "" || c.stages.Duration; l.HasLength() && field != "" && !isChosen {
+		if longer := new(logline.Reader).FarLongerField([]byte(line), &l); longer != "" {
+			c.farBelow[field]++
+			c.doubt(farBelowOther, example+" beside "+truncate.Prefix(longer, 60))
 		}
-		if sentences != nil {
-			a.note("%s %s", strings.Join(sentences, " "), remedy.advice)
+	}
+
+	switch {
+	case l.Source == logline.NoUnit && stated.Field != "":
+		c.doubt(noStatedField, pair(logline.DurationFieldLabel, stated.Field))
+	case l.Source == logline.NoUnit:
+		c.timed = c.timed || mentionsTime.MatchString(line) || meaning.Read(line, entry.Metadata).Request().Status != ""
+	case l.Skipped && l.IsStep:
+		c.doubt(otherField, example)
+	case l.IsStep:
+		c.doubt(onlyStep, example)
+	case l.Number == 0: // It fits any unit.
+	case l.Skipped:
+		c.doubt(unitUnknown, example)
+	case l.HasGuessedUnit() && (c.usesUnits || l.Form != logline.AsWritten):
+		c.loggerHasUnit = c.loggerHasUnit || logline.LoggerHasUnit([]byte(line))
+		if !slices.ContainsFunc(c.guesses, func(g guess) bool { return g.field == field && g.unit == l.Unit }) {
+			c.guesses = append(c.guesses, guess{field, string(l.Value), l.Unit})
 		}
 	}
 }
 
-func replacesLine(stage syntax.Stage) bool {
-	switch stage.(type) {
-	case *syntax.LineFormat, *syntax.UnpackParser:
-		return true
+// inTwoUnits returns two guesses about one field, or nil. Milliseconds, which are only assumed, come last.
+func (c *durationCheck) inTwoUnits() []guess {
+	for _, first := range c.guesses {
+		for _, second := range c.guesses {
+			if first.field == second.field && first.unit != second.unit && first.unit != time.Millisecond {
+				return []guess{first, second}
+			}
+		}
+	}
+	return nil
+}
+
+// conclude adds the doubts that concern all entries together, and removes those that others dispel.
+func (c *durationCheck) conclude() {
+	switch both := c.inTwoUnits(); {
+	case both != nil:
+		c.doubt(twoUnits, describeGuesses(both))
+	case c.guesses == nil:
+	case c.tally.InDoubt():
+		c.doubt(unitUnlikely, describeGuesses(c.guesses))
+	default:
+		c.doubt(unitGuessed, describeGuesses(c.guesses))
+	}
+
+	isUsual := false
+	for field, lines := range c.farBelow {
+		isUsual = isUsual || 2*lines > c.compared[field]
+	}
+	if !isUsual {
+		delete(c.examples, farBelowOther)
+	}
+	if len(c.compared) > 0 { // Most services also write lines that are not about their work.
+		delete(c.examples, otherField)
+		delete(c.examples, noStatedField)
+	} else if c.timed && len(c.examples) == 0 {
+		c.doubt(noDuration, "")
+	}
+}
+
+func describeGuesses(guesses []guess) string {
+	const shown = 2
+	var texts []string
+	for _, g := range guesses[:min(len(guesses), shown)] {
+		texts = append(texts, fmt.Sprintf("%s as %s", pair(g.field, g.value), nameOfUnit(g.unit)))
+	}
+	return strings.Join(texts, ", ")
+}
+
+// comparesDuration reports whether a node has a term about the duration.
+func comparesDuration(n *searchexpr.Node) bool {
+	for leaf := range searchexpr.Leaves(n) {
+		if leaf.Term != nil && leaf.Term.IsDuration() {
+			return true
+		}
 	}
 	return false
-}
-
-// mentionsTime matches a measured length of time in any notation, and the header of MySQL's slow queries.
-var mentionsTime = regexp.MustCompile(
-	`\b\d[\d.]* ?[mnuµ]?s\b|\b\d+\.\d+ ?(?:secs?|seconds)\b|[a-z]_?[tT]ime"?[:=] ?\d{1,6}\b`)
-
-// judgeDurations returns the doubts about the lines of a service, each with a field that shows the reason.
-func judgeDurations(sample *serviceSample) map[doubt]string {
-	found := map[doubt]string{}
-	add := func(d doubt, name, value string) {
-		found[d] = cmp.Or(found[d], fmt.Sprintf(" (%s=%s)", name, truncate.Prefix(value, 20)))
-	}
-	var tally logline.UnitTally
-	compared, timed := false, false
-	for stream, entry := range sample.entries {
-		var stated logline.Statement
-		state := func(l labels.Label) {
-			switch valid := stated.Add(l.Name, l.Value); {
-			case valid:
-			case l.Name == logline.DurationUnitLabel:
-				add(invalidUnit, l.Name, l.Value)
-			default:
-				add(invalidField, l.Name, l.Value)
-			}
-		}
-		stream.Range(state)
-		entry.Metadata.Range(state)
-
-		d := meaning.DurationOf(stream, entry.Metadata, entry.Line)
-		name := logline.Duration.String()
-		if parsed := entry.Parsed.Get(name); parsed != "" && parsed != d.Value {
-			d = meaning.DurationOf(stream, labels.NewBuilder(entry.Metadata).Set(name, parsed).Labels(), "")
-		}
-		if d.HasLength() {
-			compared = true
-			tally.Add(&d.Latency)
-		}
-		switch {
-		case d.Value == "" && stated.Field != "":
-			add(noStatedField, logline.DurationFieldLabel, stated.Field)
-		case d.Value == "":
-			timed = timed || mentionsTime.MatchString(entry.Line) ||
-				meaning.Read(entry.Line, entry.Metadata).Request().Status != ""
-		case d.Skipped && d.IsStep:
-			add(otherField, d.Name, d.Value)
-		case d.IsStep:
-			add(onlyStep, d.Name, d.Value)
-		case d.Number == 0: // It fits any unit.
-		case d.Skipped:
-			add(unitUnknown, d.Name, d.Value)
-		case !d.HasUnit():
-			add(unitAssumed, d.Name, d.Value)
-		case d.Source == logline.Known && d.Name != "":
-			add(secondsUnlikely, d.Name, d.Value)
-		}
-	}
-
-	if example, ok := found[unitAssumed]; ok && tally.InDoubt() {
-		found[unitUnlikely] = example
-		delete(found, unitAssumed)
-	}
-	if !tally.SecondsInDoubt() {
-		delete(found, secondsUnlikely)
-	}
-	if compared { // Most services also write lines that are not about their work.
-		delete(found, otherField)
-		delete(found, noStatedField)
-	} else if timed && len(found) == 0 {
-		found[noDuration] = ""
-	}
-	return found
 }

@@ -88,21 +88,22 @@ func TestNotesNameOmittedServices(t *testing.T) {
 	}
 
 	require.Equal(t, []string{
-		"Durations without a unit are taken as milliseconds in caddy (duration=2.023), " +
-			"echo (latency=45000), but that looks wrong. " +
+		"The guessed unit of durations looks wrong in caddy (duration=2.023 as milliseconds), " +
+			"echo (latency=45000 as milliseconds). " +
 			"Durations of an unknown unit are skipped in slog (latency=2023000000). " +
-			"Durations without a unit are taken as milliseconds in lograge (duration=90.72), " +
-			"pino (responseTime=2023). To state the unit, set the label duration_unit to ns, us, ms or s.",
-		"In store (db_duration=2s), a field is not used as the duration, because it may measure something else. " +
-			"No duration is recognised " +
-			"in the newest lines of batch, uvicorn. To choose the field, set the label duration_field to its name.",
-	}, s.advise("duration>1s").Notes)
+			"The unit of durations is guessed in lograge (duration=90.72 as milliseconds), " +
+			"pino (responseTime=2023 as milliseconds). " +
+			"In store (db_duration=2s), a field is not used as the duration, because it may measure something else. " +
+			"No duration is recognised in the newest lines of batch, uvicorn. " +
+			`To state both, add | label_format duration_field="NAME", duration_unit="ms" (or ns, us, s).`,
+	}, s.advise("* | where duration>1s").Notes)
 	require.Empty(t, s.advise("service:proxy duration>1s").Notes)
 	require.Equal(t, []string{
-		"Durations without a unit are taken as milliseconds in pino (responseTime=2023). " + remedies[0].advice,
+		"The unit of durations is guessed in pino (responseTime=2023 as milliseconds). To state the unit, add " +
+			`| label_format duration_unit="ms" (or ns, us, s), and compare after it, as in | where duration>1s.`,
 	}, s.advise("service:pino duration>1s").Notes)
 	for _, pipe := range []string{"sort duration", "histogram duration", "stats p95(duration), max(duration)"} {
-		require.Equal(t, s.advise("duration>1s").Notes, s.notes("* | "+pipe), pipe)
+		require.Contains(t, s.notes("* | "+pipe), s.advise("* | where duration>1s").Notes[0], pipe)
 	}
 }
 
@@ -113,7 +114,7 @@ func TestNotesCheckTheServicesOfTheSearch(t *testing.T) {
 	}
 	require.Contains(t, strings.Join(s.advise("duration>1s").Notes, "\n"), "only 50 of the 60 services")
 	notes := strings.Join(s.advise("service:app159 duration>1s").Notes, "\n")
-	require.Contains(t, notes, "app159 (duration=2.023)")
+	require.Contains(t, notes, "app159 (duration=2.023 as milliseconds)")
 	require.NotContains(t, notes, "of the 60 services")
 }
 
@@ -181,4 +182,23 @@ func TestStoredQueriesKeepTheirNumbers(t *testing.T) {
 	require.Equal(t, "m/milliseconds [[900]]", s.cells("service:pino | stats max(duration) as m | where m>0.5s"))
 	require.Equal(t, "m/nanoseconds [[7000000]]", s.cells("service:slog | stats max(duration) as m | where m<1s"))
 	require.Equal(t, `duration,count [["900",1]]`, s.cells("service:pino | top duration"))
+}
+
+// TestRequestsKeepTheirFormerNumber has requests whose duration would be mistaken for milliseconds.
+func TestRequestsKeepTheirFormerNumber(t *testing.T) {
+	const request = `"method":"GET","url":"/","status":200`
+	for fields, want := range map[string]float64{
+		request + `,"response_time":2.150,"upstream_response_time":"2.150"`:              2.15,
+		`"time":"t","level":"INFO",` + request + `,"latency":5000000,"db_duration_ms":3`: 0.003,
+		request + `,"request_processing_time":0.5,"target_processing_time":2.5`:          0.5,
+	} {
+		s := newStore(t, inBucket)
+		s.add(serviceStream("web"), "{"+fields+"}")
+		for range 3 {
+			got := s.instant("max_over_time({service_name=`web`} | label_format n=`{{number \"duration\"}}` | " +
+				"unwrap n [1h]) by ()").Value.(engine.Vector)
+			require.Len(t, got, 1, fields)
+			require.InDelta(t, want, got[0].Points[0].V, 0, fields)
+		}
+	}
 }

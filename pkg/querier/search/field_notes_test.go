@@ -56,7 +56,7 @@ func TestNotesOnMisreadFields(t *testing.T) {
 		"text size>1B":           `as in "2 MB"`,
 		"unit | sort duration":   "An invalid duration unit is ignored in unit (duration_unit=hours).",
 		"field duration>1s":      "In field (duration_field=D), none of the newest lines",
-		"zap duration>1s":        "as seconds in zap (responseTime=12.5), but that may be wrong",
+		"zap duration>1s":        "zap (responseTime=12.5 as seconds)",
 		"logfmt duration>1s":     `as in "2.5 s"`,
 
 		"same | stats max(duration) as m | where m>500": "For milliseconds, write 500ms.",

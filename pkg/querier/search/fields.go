@@ -67,6 +67,14 @@ func (r *run) listFields() (Result, error) {
 	return out, err
 }
 
+func replacesLine(stage syntax.Stage) bool {
+	switch stage.(type) {
+	case *syntax.LineFormat, *syntax.UnpackParser:
+		return true
+	}
+	return false
+}
+
 // withWritten adds the stages that read a field as it was written, and returns the function that takes it from a line.
 // A level and a duration are only derived if the entry has no field of that name.
 func withWritten(query *syntax.LogQuery, label, field string) (*syntax.LogQuery, func(engine.LogStream) string) {

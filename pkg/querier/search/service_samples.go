@@ -8,7 +8,9 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -58,17 +60,48 @@ func (a *adviser) sampleServices(look lookups, terms []string) ([]serviceSample,
 	for i, service := range services[:min(len(services), maxServices)] {
 		group.Go(func() error {
 			own := look
-			query := own.query(terms...)
-			query.Matchers = append(slices.DeleteFunc(query.Matchers, syntax.IsAllStreams),
-				labels.MustNewMatcher(labels.MatchEqual, searchexpr.ServiceName, service))
-			req := engine.LogRequest{Direction: model.Backward, Limit: linesPerService, Categorize: true}
-			streams, _ := own.run(query, req).(engine.Streams)
-			samples[i] = serviceSample{service, streams}
+			samples[i] = serviceSample{service, own.newestStored(own.linesOfService(service, terms), linesPerService)}
 			return own.err
 		})
 	}
 	a.samples[key] = samples
 	return samples, group.Wait()
+}
+
+// linesOfService returns the query for the lines of one service that match some terms.
+func (l *lookups) linesOfService(service string, terms []string) *syntax.LogQuery {
+	query := l.query(terms...)
+	query.Matchers = append(slices.DeleteFunc(query.Matchers, syntax.IsAllStreams),
+		labels.MustNewMatcher(labels.MatchEqual, searchexpr.ServiceName, service))
+	return query
+}
+
+// storedLabel has the stored line of an entry whose line a stage replaces.
+const storedLabel = "__stored__"
+
+// newestStored returns the newest entries of a query with categorized labels. Searches read the stored entry, so the
+// result keeps its line, for storedLine, and what it states about its duration.
+func (l *lookups) newestStored(query *syntax.LogQuery, limit int) engine.Streams {
+	stages := slices.Clone(query.Stages)
+	for i, stage := range stages {
+		if keep, ok := stage.(*syntax.Keep); ok {
+			stages[i] = &syntax.Keep{Items: slices.Concat(keep.Items, []syntax.LabelItem{
+				{Name: storedLabel}, {Name: logline.DurationUnitLabel}, {Name: logline.DurationFieldLabel},
+			})}
+		}
+	}
+	if at := slices.IndexFunc(stages, pipeline.WritesLine); at >= 0 {
+		save := &syntax.LabelFormat{Ops: []syntax.LabelFormatOp{{Name: storedLabel, Value: "{{__line__}}"}}}
+		stages = slices.Insert(stages, at, syntax.Stage(save))
+	}
+	req := engine.LogRequest{Direction: model.Backward, Limit: limit, Categorize: true}
+	streams, _ := l.run(&syntax.LogQuery{Matchers: query.Matchers, Stages: stages}, req).(engine.Streams)
+	return streams
+}
+
+// storedLine returns the stored line of an entry of newestStored.
+func storedLine(entry *engine.LogEntry) string {
+	return cmp.Or(entry.Parsed.Get(storedLabel), entry.Line)
 }
 
 // busiestServices returns the services that have lines with some terms, those with the most lines first.

@@ -36,6 +36,16 @@ var timeUnits = map[string]time.Duration{
 	"nanoseconds":  time.Nanosecond,
 }
 
+// nameOfUnit returns the key of a length in timeUnits, or "".
+func nameOfUnit(unit time.Duration) string {
+	for name, length := range timeUnits {
+		if length == unit {
+			return name
+		}
+	}
+	return ""
+}
+
 func scaleOf(field string) searchexpr.Scale {
 	name := searchexpr.NameOf(field)
 	return name.Scale()
@@ -44,10 +54,8 @@ func scaleOf(field string) searchexpr.Scale {
 // unitOfName returns the unit that the name of a field gives its bare numbers, or "".
 func unitOfName(field string) string {
 	scale := scaleOf(field)
-	for name, length := range timeUnits {
-		if length == scale.Time {
-			return name
-		}
+	if name := nameOfUnit(scale.Time); name != "" {
+		return name
 	}
 	if scale.Bytes == 1 {
 		return UnitBytes
@@ -82,6 +90,11 @@ func (r *run) unitOf(field string, counts engine.Vector) string {
 	}
 	if _, _, mixed := kindsOf(field, lines); mixed {
 		r.mixed = append(r.mixed, field)
+	}
+	// Lines that are only sorted show no converted number.
+	if isDuration(field) && len(durationUnits(lines)) > 1 && r.pipes.IsTable() {
+		r.converted = true
+		r.advice.note("The durations have different units, so they are all converted to seconds.")
 	}
 	return r.advice.commonUnit(field, lines)
 }
@@ -122,16 +135,20 @@ func kindsOf(field string, lines map[string]int) (unit string, kinds []string, m
 // unitOfDurations returns the unit of a column of durations. Bare numbers of one unit keep their digits, because
 // scripts read them and where compares them. All other columns are in seconds.
 func unitOfDurations(lines map[string]int) string {
-	var found []string
+	if found := durationUnits(lines); len(found) == 1 {
+		return found[0]
+	}
+	return unitSeconds
+}
+
+// durationUnits returns the units that some durations would have as columns of their own.
+func durationUnits(lines map[string]int) (found []string) {
 	for name, length := range timeUnits {
 		if lines[logline.SymbolOf(length)] > 0 {
 			found = append(found, name)
 		}
 	}
-	if len(found) == 1 {
-		return found[0]
-	}
-	return unitSeconds
+	return found
 }
 
 // Texts returns the cells of a row for reading: figures are rounded, and have their units.
