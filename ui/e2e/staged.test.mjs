@@ -187,6 +187,43 @@ test('pipes and extracted fields are completed after stages', async () => {
   await page.locator('.cm-lintRange-error').waitFor({ state: 'detached' });
 });
 
+test('a search continues with stages, and clicks filter by their labels', async () => {
+  const search = 'app:printer finished | regexp `for (?P<user>\\w+)`';
+  await begin(`${search} | top user`);
+  await shows('ann 200', 'bob 100');
+  await button('bob').press('Enter');
+  await lists(100);
+  assert.equal(typed(), `${search} | where user:bob`);
+  await page.locator('.lvl', { hasText: 'error' }).click();
+  await lists(50);
+  assert.equal(typed(), `${search} | where user:bob level:error`);
+  await button('Remove user:bob').click();
+  await button('Remove user:bob').waitFor({ state: 'detached' });
+  await page.locator('.cm-content').focus();
+  await page.keyboard.press('Control+End');
+  for (const [keys, option] of [
+    [' | to', 'top'],
+    ['use', 'user'],
+  ]) {
+    await page.keyboard.type(keys);
+    await page.locator('.cm-completionLabel').first().filter({ hasText: option }).waitFor();
+    await page.keyboard.press('Tab');
+  }
+  await page.keyboard.press('Enter');
+  await shows('bob 50');
+});
+
+test('a field of a line that the stages of a search have rewritten gets its parser', async () => {
+  const search = 'app:docker | json | line_format "{{.log}}"';
+  await begin(search);
+  await page.getByRole('tab', { name: 'Table' }).click();
+  await choose('Group by', 'tray');
+  await shows('t0 150', 't1 150');
+  await button('t1').press('Enter');
+  await lists(150);
+  assert.equal(typed(), `${search} | logfmt | where tray:t1`);
+});
+
 test('a chart has no values in the future', async () => {
   const future = Math.round(Date.now() / 1e3) + 6 * 3600;
   await begin(`vector(time()) > ${future}`, { from: 'now-1h', to: Date.now() + day });

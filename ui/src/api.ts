@@ -165,7 +165,7 @@ export function flatten(streams: { stream: Labels; values: [string, string, Entr
 }
 
 // Translation is what the store makes of a search: its LogQL, what it assumed, corrected searches, and the top-level
-// terms, which all must match. If it is staged, its only term is a log query with stages.
+// terms, which all must match. If it is staged, its only term is a log query with stages. Otherwise a run of stages is a term.
 export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[]; highlights?: string[]; focus?: string[]; staged?: boolean; pipes?: Pipes }
 
 // Pipes are those of a search, taken apart; see Description in pkg/querier/search. Their LogQL has a window of 5m.

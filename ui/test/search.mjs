@@ -75,6 +75,21 @@ test('terms are added, removed and replaced', () => {
   assert.equal(levelsOf('level:loud'), null);
 });
 
+test('terms that follow stages get a where', () => {
+  for (const [terms, want] of [
+    [['a', '| json', 'b', '| top c'], 'a | json | where b x | top c'],
+    [['x', '|> "<_>"'], 'x |> "<_>" | where x'],
+    [['| limit > 5', 'x', '| limit > 5'], '* | limit > 5 | where x | limit > 5 | where x'],
+    [['{a="b"} | json', 'c'], '{a="b"} | json | where c x'],
+    [['{a="b"}', '|top'], '{a="b"} |top x'],
+    [['"a:b"', '!= "c"'], '("a:b") != "c" | where x'],
+    [['a:b', '!= "c"'], 'a:b != "c" | where x'],
+  ]) {
+    assert.equal(withTerm(terms, 'x'), want);
+  }
+  assert.equal(withoutTerm(['a', '| json', 'b'], '| json'), 'a b');
+});
+
 test('a comparison of levels is a list of levels', () => {
   assert.deepEqual(['level>=error', 'level > WARNING', 'level:<info', 'level<=trace', 'level>=50'].map(levelsOf), [
     ['critical', 'error'],

@@ -5,7 +5,7 @@ import { isMetric, logPart, withWindow } from '../logql';
 import { meaningOf } from '../saved/meaning';
 import { chartable, fieldsOf, chosen, isTable, loadChart } from '../search/pipes';
 import { isPipe, levelsOf, logqlOf, searchOf, withLevels, withPipes, type Search } from '../search/refine';
-import { firstPipe, isSearch } from '../search/terms';
+import { endOfFilters, isSearch } from '../search/terms';
 import { remember } from '../store';
 import { exactRange, niceStep, resolveRange, untilNow } from '../time';
 import { understood } from '../when';
@@ -45,7 +45,7 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
     const again = lastBeat.current !== beat, known = here.shown;
     lastBeat.current = beat;
     const source = shown?.search ? withPipes(shown.search.terms) : shown?.typed ?? '', rest = query.slice(source.length);
-    const hasSameLines = shown?.range === `${range.from} ${range.to}` && query.startsWith(source) && (rest ? firstPipe(rest) === 1 : shown.search);
+    const hasSameLines = shown?.range === `${range.from} ${range.to}` && query.startsWith(source) && (rest ? endOfFilters(rest) === 1 : shown.search);
     const before = clicked.current && hasSameLines ? shown : null;
     clicked.current = false;
     const abort = new AbortController();

@@ -11,6 +11,7 @@ import { rowsOf, rowsParam } from '../saved/view';
 import { Chips } from '../search/chips';
 import { hasSubsearch, isPipe, needsRange, withLog, withPipes, withTerm } from '../search/refine';
 import { isSearch } from '../search/terms';
+import { stagesFor } from './fields/rewritten';
 import { nameText, phrase, termOf } from '../search/write';
 import { loadSettings, saveSettings, type Settings } from '../store';
 import { nsToMs, resolveRange } from '../time';
@@ -143,9 +144,9 @@ export function Explore({ place }: { place: Place }) {
   const terms = searched ?? (shownQuery ? null : []), show = (q: string) => run(q, { tab: 'lines' });
   const acts: Acts = {
     query: shownQuery, apply: (turn) => show(turn(shownQuery)), follow: (id) => show(phrase(id)), columns: settings.columns, column,
-    filter: (op, by, prepare = (q) => q) => show(terms ? withTerm(terms, termOf(op, by)) : withLog(search, filtered(prepare(source[0]), op, by))),
+    filter: (op, by, prepare = (q) => q) => show(terms ? withTerm(terms, stagesFor(terms, (log) => filtered(prepare(log), op, by)) || termOf(op, by)) : withLog(search, filtered(prepare(source[0]), op, by))),
     terms: searched, source, pipe: (pipes, tab = 'lines', own = source) => run(withPipes(own, pipes), { tab, column: '' }),
-    adds: (op, by) => (terms ? termOf(op, by) : stage(shownQuery, op, by)),
+    adds: (op, by) => (terms ? stagesFor(terms, (log) => filtered(log, op, by)) || termOf(op, by) : stage(shownQuery, op, by)),
   };
   const say = (what: string) => { setCopied(what); setTimeout(() => setCopied(''), 4000); };
   const origin = useRef<Entry | null>(null); // the line whose context was asked for last

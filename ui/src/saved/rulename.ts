@@ -44,7 +44,7 @@ export function proposeName(
     },
   });
   for (const term of searchesIn(query).flatMap(({ terms }) => terms)) {
-    if (/^([-!{]|NOT |service_name)/.test(term)) continue;
+    if (/^([-!{|]|NOT |service_name)/.test(term)) continue;
     const [, name = '', operator = '=', value = term] = /^@?([\w.]+)(?::?([<>]=?|!=)|[:=])(.+)/.exec(term) ?? [];
     const described = termWords(`${name.replaceAll('.', '_')}${operator}${value}`);
     if (/^(service|app)$/.test(name)) labels.unshift(described);

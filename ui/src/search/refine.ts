@@ -2,10 +2,10 @@
 import { type Translation, translate } from '../api';
 import { anyError, type Level, levels, onlyErrors, toLevel } from '../level';
 import { parse } from '../logql';
-import { isSearch } from './terms';
+import { endOfFilters, isSearch, strings } from './terms';
 
 // Search is the text in the bar with its translation. Its pipes count as its last term, so that they outlast a change of
-// the other terms.
+// the other terms. A run of stages counts as a term, too, and the terms after it are those of a where.
 export interface Search extends Translation {
   text: string;
   // advice has the notes on its terms and on the fields of its pipes, once they have come.
@@ -25,6 +25,7 @@ export const searchesIn = (logql: string) =>
 
 export const withoutSearches = (logql: string) => logql.replace(searchStage, '').trim();
 
+const allStreams = '{service_name=~".+|"}';
 export const quoted = /"(?:[^"\\]|\\.)*"|`[^`]*`/.source;
 const translatedSearch = `(\\{(?:${quoted}|[^}"\`])*\\})\\s*\\| __search__=~(${quoted})`;
 
@@ -32,7 +33,7 @@ const translatedSearch = `(\\{(?:${quoted}|[^}"\`])*\\})\\s*\\| __search__=~(${q
 export function typed(selector: string, literal: string): string | undefined {
   try {
     const terms = (literal[0] === '`' ? literal.slice(1, -1) : (JSON.parse(literal) as string)).slice(1).trim();
-    const text = selector === '{service_name=~".+|"}' ? terms : `${selector} ${terms}`;
+    const text = selector === allStreams ? terms : `${selector} ${terms}`;
     return isSearch(text) ? text : undefined;
   } catch {
     return undefined; // LogQL has escapes that JSON lacks.
@@ -54,16 +55,19 @@ export function asSearch(logql: string): string {
 
 // withTypedSearches shows the searches within a query as they were typed. The result is only for reading.
 export const withTypedSearches = (logql: string) =>
-  logql.replace(
-    new RegExp(translatedSearch, 'g'),
-    (whole, selector, literal) => `‹${typed(selector, literal) ?? whole}›`,
-  );
+  logql
+    .replace(new RegExp(translatedSearch, 'g'), (whole, selector, literal) => `‹${typed(selector, literal) ?? whole}›`)
+    .replace(new RegExp(`\\| __search__=~(?=["\`]\\+)(${quoted})`, 'g'), (whole, literal) => {
+      const terms = typed(allStreams, literal);
+      return terms ? `| where ‹${terms}›` : whole;
+    });
 
 // searchOf asks the store what a text means. It returns null for LogQL.
 export async function searchOf(text: string, start: number, end: number, signal?: AbortSignal): Promise<Search | null> {
   if (!isSearch(text)) return null;
   const translation = await translate(text, start, end, signal);
   for (const stage of translation.logql.match(searchStage) ?? []) translated.set(stage, translation);
+  if (translation.pipes) translation.pipes.text = translation.pipes.text.replace(/^\|\s*/, '| ');
   const terms = translation.terms.filter((term) => term !== everything).concat(translation.pipes?.text ?? []);
   return { ...translation, text, terms };
 }
@@ -76,11 +80,38 @@ export const hasSubsearch = (logql: string) => /[:=]\[found(\]| \\?")/.test(logq
 export const needsRange =
   'A live tail or an alert cannot use in(…), because a subsearch takes its values from one time range. Remove it, or list the values.';
 
-export const isPipe = (term: string) => /^\|\s/.test(term);
+export const isPipe = (term: string) => /^\|\s/.test(term) && endOfFilters(term) === 0;
+export const isStage = (term: string) => /^(\|\s|(\|[=~>]|![=~])[\s"])/.test(term) && !isPipe(term);
+
+// hasStages is true for a run of stages, and for a log query that is more than a selector.
+export const hasStages = (term: string) =>
+  isStage(term) || (!isSearch(term) && /\}\s*\S/.test(term.replace(strings, '""')));
+
+// filtersOf writes some terms. Those that follow stages get a where, so that they see the labels of the stages.
+function filtersOf(terms: string[]): string {
+  const parts: string[] = [];
+  const seen = new Set<string>();
+  for (const term of terms.filter((term) => term && !isPipe(term))) {
+    const last = parts.at(-1);
+    if (isStage(term)) {
+      if (!last) parts.push(everything);
+      // Before != or !~, a word would become the name of a field.
+      else if (term[0] === '!' && !hasStages(last) && !/(\)|[:=<>]\S+)$/.test(last.replace(strings, '""')))
+        parts[parts.length - 1] = `(${last})`;
+      seen.clear();
+      parts.push(term);
+    } else if (!seen.has(term)) {
+      if (last && hasStages(last)) parts.push('| where');
+      seen.add(term);
+      parts.push(term);
+    }
+  }
+  return parts.join(' ') || everything;
+}
 
 // withPipes returns the search for some terms with other pipes, or with none.
 export function withPipes(terms: string[], pipes = ''): string {
-  const filters = [...new Set(terms)].filter((term) => term && !isPipe(term)).join(' ') || everything;
+  const filters = filtersOf(terms);
   if (!pipes) return filters;
   const endsInComment = !isSearch(filters) && parse(filters).resolve(filters.length, -1).name === 'LineComment';
   return `${filters}${endsInComment ? '\n' : ' '}| ${pipes}`;

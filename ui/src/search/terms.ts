@@ -10,11 +10,18 @@ const arithmetic = /^[\d.()\s]+(([+*^%]|\s[-/]\s)[\d.()\s]+)+$/;
 const selector = /^[(\s]*\{(?!\s*")|\{\s*\w+\s*[=!]/;
 const selectorWithTerms = /^\{[^{}]*\}\s*(?![\s|#[{}]|![=~>]|$)/;
 // In LogQL these words can only be labels, which an operator follows.
-const pipe = /\|\s*(stats|top|histogram|where|sort|limit|head|fields)\b(?!\s*[=!<>])/i;
+const pipeOf = (names: string) => new RegExp(`\\|\\s*(${names})\\b(?!\\s*([=<>]|![=~>]))`, 'i');
+const resultPipes = 'stats|top|histogram|sort|limit|head|fields';
+const pipe = pipeOf(`where|${resultPipes}`);
+const resultPipe = pipeOf(resultPipes);
 const blank = (text: string) => '"'.repeat(text.length);
+const blanked = (text: string) => text.replace(strings, blank).replace(/#.*/g, blank);
 
 // firstPipe returns the position of the first pipe that is not a stage of LogQL, or -1.
-export const firstPipe = (text: string) => text.replace(strings, blank).replace(/#.*/g, blank).search(pipe);
+export const firstPipe = (text: string) => blanked(text).search(pipe);
+
+// endOfFilters is firstPipe, but it skips each where that filters lines.
+export const endOfFilters = (text: string) => blanked(text).search(resultPipe);
 
 // isSearch tells a search from LogQL, which has a selector or begins with a function. A search may begin with a
 // selector, too, if terms follow it, and any log query becomes a search by its pipes.

@@ -1,7 +1,7 @@
 // Completion of the pipes of a search.
 import type { Completion } from '@codemirror/autocomplete';
 import { anyError } from '../../level';
-import { firstPipe, strings } from '../../search/terms';
+import { endOfFilters, strings } from '../../search/terms';
 
 const pipes = {
   stats: 'count(), p95(duration) by route',
@@ -11,6 +11,14 @@ const pipes = {
   sort: 'duration desc',
   limit: '10',
   fields: '_time, status, _msg',
+};
+const stages = {
+  regexp: '`for (?P<user>\\w+)`',
+  pattern: '"<_> for <user> <_>"',
+  json: '',
+  logfmt: '',
+  label_format: 'duration_unit="ns"',
+  line_format: '"{{.user}}"',
 };
 const whole = ['count()', `share(${anyError})`, 'first_seen()', 'last_seen()'];
 const ofField = ['count_uniq', 'sum', 'min', 'max', 'avg', 'median', 'p95', 'p99'];
@@ -37,17 +45,21 @@ export function pipeOptions(before: string): Completion[] | { names: string[] } 
     .replace(strings, '""')
     .replace(/:in\(.*\| fields [^)]*\)/, '')
     .split(/(?<=^|\s)\|(?=\s)/);
-  // Stages of LogQL may precede the pipes.
-  const written = parts.filter((part, i) => firstPipe(`|${part}`) === 0 || i === parts.length - 1);
+  // Stages of LogQL, and a where that filters lines, may precede the pipes.
+  const first = parts.findIndex((part) => endOfFilters(`|${part}`) === 0);
+  const written = parts.slice(first);
   const [, name, rest] = /^\s*(\w*)\s*(.*)/s.exec(written.at(-1) ?? '')!;
   if (!written.length || /\b(share|if)\s*\([^)]*$/.test(rest)) return undefined;
+  if (first < 0 && name) return name === 'where' ? undefined : [];
   const isTable = /^\s*(stats|top|histogram)/.test(written[0]);
   if (!name) {
-    const fits = written.length === 1 ? /^(?!where)/ : isTable ? /where|sort|limit|fields/ : /limit|fields/;
+    const fits = written.length === 1 ? /./ : isTable ? /where|sort|limit|fields/ : /limit|fields/;
     const all = Object.entries(/:in\(/.test(terms) ? { ...pipes, fields: 'request_id)' } : pipes).filter(([label]) =>
       fits.test(label),
     );
-    return all.map(([label, detail]) => ({ ...words('Pipes', [label], ' ')[0], detail }));
+    const options = (section: string, list: [string, string][]) =>
+      list.map(([label, detail]) => ({ ...words(section, [label], ' ')[0], detail }));
+    return [...options('Pipes', all), ...options('Stages', terms && first < 0 ? Object.entries(stages) : [])];
   }
 
   const beginsItem = /(^|[,(]|\b(by|and|or)\s)\s*$/i.test(rest) || (name === 'top' && /^\d+\s+$/.test(rest));

@@ -3,7 +3,8 @@ import { type Completion, type CompletionResult, startCompletion } from '@codemi
 import { detectedFields, type Field, fieldValues, labelNames, labelValues } from '../../api';
 import { anyError, levels } from '../../level';
 import { selectorOf } from '../../logql';
-import { firstPipe, isSearch, strings } from '../../search/terms';
+import { logqlOf } from '../../search/refine';
+import { endOfFilters, firstPipe, isSearch, strings } from '../../search/terms';
 import { literal } from '../../search/write';
 import { accessNames } from '../fields/access';
 import { commonLabel } from '../services';
@@ -14,13 +15,16 @@ import type { Scope } from './props';
 const mostOptions = 200;
 
 // vocabulary lists what a search can name. The fields are those of the catalogue, within the search's own selector,
-// or those of the log query before its pipes.
+// or those of the log query or the stages before its pipes.
 async function vocabulary(text: string, { start, end }: Scope) {
   const [service, labels] = await Promise.all([
     once('service', () => commonLabel(start, end)),
     once('n ', () => labelNames(start, end)),
   ]);
-  const log = text.slice(0, Math.max(0, firstPipe(text))).trim();
+  const filters = text.slice(0, Math.max(0, firstPipe(text), endOfFilters(text))).trim();
+  // Only the store can turn a search with stages into a log query. It would have to run a subsearch for that.
+  const translates = /\s\|\s/.test(filters) && !filters.includes(':in(');
+  const log = translates ? await once(`t ${filters}`, () => logqlOf(filters, start, end)).catch(() => '') : filters;
   const selector = (!isSearch(log) && log) || (text.startsWith('{') && selectorOf(text)) || `{${service}=~".+"}`;
   const fields = () => once(`s ${selector}`, () => detectedFields(selector, start, end, true)).catch(() => []);
   return { service, labels, selector, fields };

@@ -21,7 +21,7 @@ const searches: [what: string, text: string][] = [
 
 const tables: [what: string, text: string][] = [
   ['The share of errors', '* | stats count(), share(level>=error) by service'], ['Latency by route', 'route:* | stats p95(duration) as slow by route | sort slow desc'], ['A distribution', '* | histogram duration'],
-  ['Errors per hour', 'level>=error | stats count() by _time:1h'], ['Lines as a table', '* | fields _time, service, _msg'],
+  ['Errors per hour', 'level>=error | stats count() by _time:1h'], ['A field cut out of text', 'user | regexp `user (?P<name>\\w+)` | where name!=root | top name'], ['Lines as a table', '* | fields _time, service, _msg'],
   ['The ten slowest requests', '* | sort duration desc | limit 10'], ['All lines of the failed requests', '*:in(level>=error | fields request_id, trace_id)'],
 ];
 
