@@ -20,6 +20,8 @@ func TestPipesObeyPoliciesAndDeletes(t *testing.T) {
 			parsed + " | stats count(), share(word:dev) by word",
 			parsed + " | fields _time, word",
 			"* | stats count() by _time:10s",
+			`app:web | label_format env="dev" | pattern "msg=<word> <_>" | where env:dev word:* | top word`,
+			`* |> "<_>" | where env:in(app:web | logfmt | where msg:* | fields msg) | fields _time, _msg`,
 			"env:in(" + parsed + " | fields word) | top env",
 		} {
 			params := s.params(path)
@@ -35,6 +37,12 @@ func TestPipesObeyPoliciesAndDeletes(t *testing.T) {
 		require.NotEqual(t, want[i], whole)
 	}
 	require.Equal(t, want, answers("dev", "acme"))
+
+	for _, query := range []string{`app:web |= "msg"`, `{app="web"} | where msg`, `{app="web"} | __search__=~"+ msg"`} {
+		params := url.Values{"query": {query}, "start": {fmt.Sprint(s.at.Add(-time.Minute).Unix())}}
+		status, text := s.ask(headersOf("all", "acme", ""), http.MethodPost, "/loki/api/v1/delete", params)
+		require.Equal(t, http.StatusBadRequest, status, text)
+	}
 
 	status, text := s.ask(headersOf("all", "acme", ""), http.MethodPost, "/loki/api/v1/delete", url.Values{
 		"query": {fmt.Sprintf(`{app="web"} |= %q`, hidden)},

@@ -3,7 +3,9 @@ package search
 import (
 	"cmp"
 	"errors"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"logstore/pkg/logql/searchexpr"
@@ -111,7 +113,7 @@ func withTerms(logQL string) string {
 	for i, stage := range query.Stages {
 		switch s := syntax.SearchIn(stage); {
 		case s == nil:
-			parts = append(parts, stage.String())
+			parts = append(parts, logQLString.ReplaceAllStringFunc(stage.String(), withoutEscapes))
 		case i == 0 && len(query.Stages) > 1: // Terms alone would share their stage with the conditions of columns.
 			parts = append(parts, s.Text)
 		default:
@@ -123,4 +125,15 @@ func withTerms(logQL string) string {
 		return strings.TrimSpace("* " + text)
 	}
 	return text
+}
+
+var logQLString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`")
+
+// withoutEscapes puts a string of LogQL in backquotes if that spares escapes, as people write regular expressions.
+func withoutEscapes(quoted string) string {
+	text, err := strconv.Unquote(quoted)
+	if err != nil || !strings.Contains(quoted, `\`) || !strconv.CanBackquote(text) {
+		return quoted
+	}
+	return "`" + text + "`"
 }

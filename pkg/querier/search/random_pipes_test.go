@@ -318,7 +318,8 @@ func (a *analyst) checkSubsearch(of *analyst) {
 	require.EqualValues(a.t, len(want), a.table(text + " | stats count()").Rows[0].Figures[0], text)
 }
 
-// Both bounds of each time range lie on a line, and most tables have more groups than max_query_series.
+// Both bounds of each time range lie on a line, and most tables have more groups than max_query_series. The store
+// with columns also caches results.
 func TestPipesAgainstPlainComputation(t *testing.T) {
 	testshort.Skip(t)
 	lim := limits.DefaultLimits()
@@ -328,6 +329,11 @@ func TestPipesAgainstPlainComputation(t *testing.T) {
 			a := &analyst{
 				shop:  &shop{Rand: rand.New(rand.NewPCG(seed(), uint64(len(name)+opts.BlockEntries)))},
 				store: newLimitedStore(t, opts, lim),
+			}
+			if opts.Described == inBucket.Described {
+				var results *countingCache
+				a.store, results = newCachingStore(t, opts, lim)
+				defer func() { require.Positive(t, results.hits.Load()) }()
 			}
 			a.interval.Start -= int64(65 * time.Minute) // The lines cross midnight in Los Angeles.
 			a.first = a.interval.Start + int64(time.Second)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/refeval"
@@ -94,7 +95,8 @@ func (a *analyst) searchWithWhere() string {
 }
 
 func TestAlertsAreTheRowsOfTheTable(t *testing.T) {
-	a := &analyst{shop: &shop{Rand: rand.New(rand.NewPCG(seed(), 134))}, store: newStore(t, inBucket)}
+	s, results := newCachingStore(t, inBucket, limits.DefaultLimits())
+	a := &analyst{shop: &shop{Rand: rand.New(rand.NewPCG(seed(), 134))}, store: s}
 	a.first = a.interval.Start + int64(time.Second)
 	for range 300 {
 		a.write(a.store)
@@ -131,6 +133,7 @@ func TestAlertsAreTheRowsOfTheTable(t *testing.T) {
 		}
 	}
 	require.Greater(t, firing, 100)
+	require.Positive(t, results.hits.Load())
 }
 
 func TestValueAtTheThresholdIsNotAboveIt(t *testing.T) {
@@ -194,7 +197,8 @@ func TestRuleOpensAsItWasEntered(t *testing.T) {
 			Query: `a |> "<_> b" | where c`, When: whenAbove, Threshold: "7", By: []string{},
 		},
 		"above 8 lines in 2h": {
-			Query: `a:b c | pattern "<_> <u>" | where u!=root | stats count() by u`, When: whenAbove, Threshold: "8",
+			Query: "a:b c | regexp `(?P<u>\\w+)` | where u!=root | stats count() by u",
+			When:  whenAbove, Threshold: "8",
 		},
 		"above 9 % over 2h": {
 			Query: `{a="b"} | json | where c | logfmt | stats share(d)`, When: whenAbove, Threshold: "9%",

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +16,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/cache"
+	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
@@ -72,7 +75,7 @@ func newStore(t testing.TB, opts enginetest.Options) *store {
 	return newLimitedStore(t, opts, limits.DefaultLimits())
 }
 
-func newLimitedStore(t testing.TB, opts enginetest.Options, lim limits.Limits) *store {
+func newLimitedStore(t testing.TB, opts enginetest.Options, lim limits.Limits, changes ...func(*querier.Deps)) *store {
 	start := time.Date(2026, 3, 14, 8, 0, 0, 0, time.UTC)
 	s := &store{t: t, ctx: tenant.Inject(context.Background(), "x"), source: enginetest.New(opts)}
 	s.interval = model.Interval{Start: start.UnixNano(), End: start.Add(time.Hour).UnixNano()}
@@ -80,14 +83,49 @@ func newLimitedStore(t testing.TB, opts enginetest.Options, lim limits.Limits) *
 	require.NoError(t, err)
 	cfg := querier.DefaultConfig
 	cfg.Columns = columns.Config{MemoryBytes: 4 << 20, QueueBytes: 4 << 20}
-	s.querier, err = querier.New(cfg, querier.Deps{
+	deps := querier.Deps{
 		Sources:    []logql.Queryable{fanout.Limited(s.source, overrides)},
 		Limits:     overrides,
 		Logger:     slog.New(slog.DiscardHandler),
 		Registerer: prometheus.NewRegistry(),
-	})
+	}
+	for _, change := range changes {
+		change(&deps)
+	}
+	s.querier, err = querier.New(cfg, deps)
 	require.NoError(t, err)
 	return s
+}
+
+// countingCache counts the values that it has found.
+type countingCache struct {
+	cache.Cache
+	hits atomic.Int64
+}
+
+func (c *countingCache) Get(ctx context.Context, keys ...string) [][]byte {
+	values := c.Cache.Get(ctx, keys...)
+	for _, value := range values {
+		if value != nil {
+			c.hits.Add(1)
+		}
+	}
+	return values
+}
+
+// newCachingStore returns a store that caches the results of each minute. It must get all lines before any query.
+func newCachingStore(t testing.TB, opts enginetest.Options, lim limits.Limits) (*store, *countingCache) {
+	local := cache.NewLocal("results", cache.LocalConfig{MaxBytes: 64 << 20}, cache.Deps{})
+	results := &countingCache{Cache: local}
+	written := dataversion.NewWriteCounters()
+	lim.SplitQueriesByInterval = time.Minute
+	lim.SplitInstantMetricQueriesByInterval = time.Minute
+	return newLimitedStore(t, opts, lim, func(d *querier.Deps) {
+		d.Caches = querier.Caches{Results: results, Instant: results}
+		d.Changes = func(_ context.Context, id string, span model.Interval) ([]dataversion.State, error) {
+			return []dataversion.State{written.State(id, span)}, nil
+		}
+	}), results
 }
 
 // add stores a line. metadata has names and values.
