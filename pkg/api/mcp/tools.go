@@ -78,7 +78,7 @@ var tools = []tool{
 				`in attributes. Fields are labels, JSON, logfmt, and status, method, path, route and duration of ` +
 				`access logs. Subsearch: id:in(level:error | fields id). Pipes, also after LogQL: | stats count, ` +
 				`share(level:error), p95(duration) by (_time:1h, route) | sort count desc | limit 5; top user; ` +
-				`histogram duration; fields _time, user`},
+				`histogram duration; fields _time, user. Before them: LogQL stages, | where TERMS`},
 			"limit":        {"integer", "Lines, default 10"},
 			"context":      {"integer", "Lines of the same stream before and after each, at most 20"},
 			"oldest_first": {"boolean", "Shows how something began"},

@@ -35,7 +35,10 @@ The pipes stats, top and histogram make a table, and where, sort and limit work 
   logstore search 'service:proxy | histogram duration'
   logstore search 'service:proxy | sort duration desc | limit 5'
   logstore search -since=24h 'level>=error | stats count() by _time:1h'
-  logstore search -output=csv '{app="printer"} | pattern "finished <id> of <user>" | fields _time, user'
+
+LogQL's stages can follow the terms. Before a table, where filters lines by terms that see the stages' labels.
+
+  logstore search -output=csv 'service:printer | pattern "finished <id> of <user>" | where user!=root | fields id, user'
 
 -rule prints a rule file instead. Its alert fires for each row that the "where" condition keeps, and its window is as
 long as the time range.
