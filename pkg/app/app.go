@@ -423,9 +423,9 @@ func (a *App) Run(ctx context.Context) error {
 	a.logger.Info("stopping", "cause", cmp.Or(context.Cause(ctx), errRequested))
 	a.states.Set("server", "Stopping")
 	a.beginLeaving()
+	a.ledger.BeginStop()
 	a.delayShutdown(ctx)
 	a.lastStop()
-	a.ledger.BeginStop()
 	err = parts.Stop("syslog", "server", "authentication")
 	a.tasks.End() // no request starts a task any more
 	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor"))

@@ -14,6 +14,7 @@
 //
 //	the member is LEAVING       other members take its pushes, /ready fails
 //	the log is sealed           it is trusted after a kill and a reboot; a single store seals it before the flush
+//	the stop is recorded        queries warn if it is cut off and the disks are lost
 //	shutdown_delay passes       load balancers stop sending requests here
 //	syslog stops                the messages that have arrived are pushed
 //	HTTP stops                  requests that are running are finished

@@ -32,6 +32,10 @@ func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, termina
 	}
 	a.logger.Info("ingester shutdown requested", "flush", flush, "delete_ring_tokens", deleteTokens, "terminate", terminate)
 	a.beginLeaving()
+	// A process that flushes and stays up has no lines to leave behind, but could record that only at its end.
+	if terminate || !flush {
+		a.ledger.BeginStop()
+	}
 	var err error
 	if flush {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.set.Ingester.FlushTimeout)
