@@ -28,6 +28,7 @@ func (a *App) newRuler() error {
 				return (*rules.Undelivered)(a.notifiers.Failure(tenant))
 			},
 			DeliveredSince: a.notifiers.DeliveredSince,
+			AllDelivered:   a.notifiers.AllDelivered,
 			Owns: func(tenant, namespace, group string) bool {
 				return a.ring.OwnsShard(tenant, namespace+"\x00"+group, a.limits.For(tenant).RulerTenantShardSize)
 			},

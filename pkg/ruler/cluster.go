@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/ring"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -28,7 +29,7 @@ var callSynced = cluster.Call[cluster.None, map[string]string]{
 	Name: "ruler.synced", Question: cluster.Nothing, Answer: callKnown.Answer, Timeout: callKnown.Timeout,
 }
 
-// ClusterDeps are the dependencies of a Cluster. NewCluster sets Ruler.Written and Ruler.Differs.
+// ClusterDeps are the dependencies of a Cluster. NewCluster sets Ruler.Written, Ruler.Differs and Ruler.IsUp.
 type ClusterDeps struct {
 	Ruler   Deps
 	Members *cluster.Members
@@ -62,6 +63,9 @@ func NewCluster(cfg Config, deps ClusterDeps) (*Cluster, error) {
 	m := &Cluster{deps: deps}
 	deps.Ruler.Written = m.notifyMembers
 	deps.Ruler.Differs = func(tenant string) bool { return len(m.divergence.Warnings(tenant)) > 0 }
+	deps.Ruler.IsUp = func(id string) bool {
+		return slices.ContainsFunc(deps.Members.List(cluster.Backends), func(m ring.Member) bool { return m.ID == id })
+	}
 	var err error
 	if m.Ruler, err = New(cfg, deps.Ruler); err != nil {
 		return nil, err

@@ -77,10 +77,14 @@ type Deps struct {
 	Undelivered func(tenant string) *rules.Undelivered
 	// DeliveredSince reports whether this member has delivered alerts of a tenant since a time; it may be nil.
 	DeliveredSince func(tenant string, since time.Time) bool
+	// AllDelivered reports whether all alerts of a tenant that Notify has got have arrived; nil: they always have.
+	AllDelivered func(tenant string) bool
 	// Record stores samples. It returns when they are durable, or an error.
 	Record func(ctx context.Context, tenant string, samples []rules.Sample) error
 	// Owns reports whether this member evaluates a group. It is called often.
 	Owns func(tenant, namespace, group string) bool
+	// IsUp reports whether another member runs a ruler; nil: none does.
+	IsUp func(member string) bool
 	// Differs reports whether other members have other rules of a tenant; it may be nil.
 	Differs func(tenant string) bool
 	// Written is called after the API has changed a group here, to notify other members; it may be nil.

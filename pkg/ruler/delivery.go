@@ -80,6 +80,17 @@ func lossWarnings(groups []rules.GroupStatus, now time.Time) []string {
 		lost, lastRule, last.UTC().Format(time.RFC3339))}
 }
 
+// confirmResolutions takes the resolved alerts out of the group's state if they have been delivered. It reports whether
+// there were any.
+func (run *runner) confirmResolutions() bool {
+	run.sending.Lock()
+	defer run.sending.Unlock()
+	if allDelivered := run.r.deps.AllDelivered; allDelivered != nil && !allDelivered(run.key.tenant) {
+		return false
+	}
+	return run.eval.ConfirmResolutions()
+}
+
 // resolveRemoved tells Alertmanager that the alerts of a stopped runner have ended, because their rules were removed.
 // The alerts of a rule that another group of the tenant has go on, since that group sends them again.
 func (run *runner) resolveRemoved(got *loaded) {
@@ -98,4 +109,5 @@ func (run *runner) resolveRemoved(got *loaded) {
 	if ended := run.eval.Resolutions(time.Now(), elsewhere); len(ended) > 0 {
 		run.r.deps.Notify(run.key.tenant, ended)
 	}
+	run.r.dirty.Store(true) // The saved state still has the alerts.
 }

@@ -43,6 +43,7 @@ type Ruler struct {
 	begun    bool
 	files    fileGroups
 	again    <-chan time.Time // fires while a change of a rule file is held back; nil otherwise
+	copies   copySearch
 	saved    lastSave
 
 	mu      sync.Mutex
@@ -67,6 +68,7 @@ func New(cfg Config, deps Deps) (*Ruler, error) {
 // Run evaluates until ctx ends. Then it cancels the running evaluations and saves the state.
 func (r *Ruler) Run(ctx context.Context) error {
 	r.sync(ctx, "initial")
+	r.searchOldCopies()
 	poll, save := time.NewTicker(r.cfg.PollInterval), time.NewTicker(dirtyPeriod)
 	defer poll.Stop()
 	defer save.Stop()
@@ -82,7 +84,9 @@ func (r *Ruler) Run(ctx context.Context) error {
 			r.sync(ctx, "periodic")
 		case why := <-r.wake:
 			r.sync(ctx, why)
+			r.searchOldCopies()
 		case now := <-save.C:
+			r.eraseOldCopies(ctx)
 			if dirty := r.dirty.Swap(false); dirty || now.Sub(compared) >= statePeriod {
 				r.save(ctx, dirty)
 				compared = now
@@ -231,10 +235,12 @@ func (r *Ruler) stopOthers(ctx context.Context, want map[key]storedGroup, got *l
 	for _, run := range stopped {
 		run.stop()
 		r.metrics.forget(run.key)
+		isRemoved := !got.has(run.key) || !r.enabled(run.key.tenant)
+		state := run.state()
 		r.mu.Lock()
-		r.stopped[run.key] = stoppedGroup{groupState: run.state(), at: time.Now()}
+		r.stopped[run.key] = stoppedGroup{groupState: state, at: time.Now(), isRemoved: isRemoved}
 		r.mu.Unlock()
-		if got.has(run.key) && r.enabled(run.key.tenant) {
+		if !isRemoved {
 			reassigned = true
 			continue
 		}
@@ -244,6 +250,7 @@ func (r *Ruler) stopOthers(ctx context.Context, want map[key]storedGroup, got *l
 	if !reassigned {
 		return
 	}
+	r.searchOldCopiesLocked()
 	if err := r.saveState(ctx); err != nil && ctx.Err() == nil { // shutdown saves it again
 		r.log.Error("cannot save state of reassigned rule groups", "err", err)
 	}

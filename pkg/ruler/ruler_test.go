@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,6 +43,9 @@ type testCluster struct {
 	now    func() time.Time                              // replaces the clock
 	log    strings.Builder
 	logger *slog.Logger
+
+	up           sync.Map    // has the names of the running members
+	undelivering atomic.Bool // alerts do not arrive
 }
 
 func newTestCluster(t *testing.T) *testCluster {
@@ -97,6 +101,11 @@ func (c *testCluster) start(t *testing.T, name string) *member {
 			}
 			return nil
 		},
+		AllDelivered: func(string) bool { return !c.undelivering.Load() },
+		IsUp: func(member string) bool {
+			_, isUp := c.up.Load(member)
+			return isUp
+		},
 		Owns: func(string, string, string) bool {
 			c.mu.Lock()
 			defer c.mu.Unlock()
@@ -110,8 +119,10 @@ func (c *testCluster) start(t *testing.T, name string) *member {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
+	c.up.Store(name, true)
 	go func() {
 		defer close(done)
+		defer c.up.Delete(name)
 		_ = r.Run(ctx)
 	}()
 	m.stop = func() {

@@ -3,6 +3,7 @@ package ruler
 import (
 	"context"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -38,8 +39,13 @@ type runner struct {
 	started time.Time
 	// evaluated wakes the sender of alerts after an evaluation.
 	evaluated chan struct{}
-	// clock belongs to the goroutine of loop.
+	// clock and hasInherited belong to the goroutine of loop.
 	clock monotime.Follower
+	// hasInherited is set until the first evaluation of a group that has started with alerts. The state is then saved
+	// even if no alert has changed, which makes the former owner's copy obsolete (old_copies.go).
+	hasInherited bool
+	// sending is held from marking alerts as sent until they are queued.
+	sending sync.Mutex
 
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -65,6 +71,7 @@ func (run *runner) start(ctx context.Context, last time.Time) {
 		c.WithLabelValues(l...).Add(0) // so that rate() sees the first failure
 	}
 	run.evaluated = make(chan struct{}, 1)
+	run.hasInherited = run.eval.Snapshot().HasAlerts()
 	go func() {
 		defer close(run.evaluated)
 		run.loop(ctx, last)
@@ -76,6 +83,7 @@ func (run *runner) start(ctx context.Context, last time.Time) {
 }
 
 func (run *runner) state() groupState {
+	run.confirmResolutions()
 	return groupState{Snapshot: run.eval.Snapshot(), Started: run.started}
 }
 
@@ -99,9 +107,11 @@ func (run *runner) publish() {
 				return
 			}
 		}
+		run.sending.Lock()
 		if due := run.eval.Due(time.Now()); len(due) > 0 {
 			run.r.deps.Notify(run.key.tenant, due)
 		}
+		run.sending.Unlock()
 	}
 }
 
@@ -230,7 +240,8 @@ func (run *runner) once(ctx context.Context, ts time.Time) {
 	for _, s := range res.RuleSeconds {
 		m.ruleSeconds.WithLabelValues(run.key.tenant).Observe(s)
 	}
-	if res.Changed {
+	if res.Changed || run.hasInherited {
+		run.hasInherited = false
 		run.r.dirty.Store(true)
 	}
 	select {

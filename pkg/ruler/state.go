@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"net/url"
 	"slices"
@@ -51,6 +52,14 @@ type groupState struct {
 type stoppedGroup struct {
 	groupState
 	at time.Time
+	// isRemoved is set if no member evaluates the group any more. Its alerts have been resolved, so they are not saved.
+	// They stay in memory, in case the group comes back.
+	isRemoved bool
+}
+
+// stoppedRetention is how long the alerts of a stopped group wait for its next owner.
+func (r *Ruler) stoppedRetention() time.Duration {
+	return max(r.cfg.ForOutageTolerance, r.cfg.PollInterval)
 }
 
 func (k key) String() string {
@@ -90,7 +99,12 @@ func (r *Ruler) saveIsDueLocked(now time.Time) bool {
 		// After a crash, the next owner counts the age of the state as a part of the outage.
 		maxAge = min(maxAge, max(statePeriod, r.cfg.ForOutageTolerance/12))
 	}
-	return now.Sub(r.saved.at) >= maxAge || !maps.Equal(r.progress(), r.saved.progress)
+	r.mu.Lock()
+	running := slices.Collect(maps.Values(r.runners))
+	r.mu.Unlock()
+	// One confirmed resolution is enough, because the save confirms those of the other groups.
+	return now.Sub(r.saved.at) >= maxAge || !maps.Equal(r.progress(), r.saved.progress) ||
+		r.saved.hasAlerts && slices.ContainsFunc(running, (*runner).confirmResolutions)
 }
 
 // saveState uploads the state of this member's groups, and of those that it has stopped recently.
@@ -103,9 +117,12 @@ func (r *Ruler) saveState(ctx context.Context) error {
 	state := savedState{Version: stateVersion, Saved: now.UTC(), Groups: map[string]groupState{}}
 	r.mu.Lock()
 	for k, s := range r.stopped {
-		if now.Sub(s.at) > max(r.cfg.ForOutageTolerance, r.cfg.PollInterval) {
+		if now.Sub(s.at) > r.stoppedRetention() {
 			delete(r.stopped, k)
 			continue
+		}
+		if s.isRemoved {
+			s.Snapshot = s.HistoryOnly()
 		}
 		state.Groups[k.String()] = s.groupState
 	}
@@ -118,9 +135,18 @@ func (r *Ruler) saveState(ctx context.Context) error {
 		return nil
 	}
 	for _, g := range state.Groups {
-		hasAlerts := func(rule rules.RuleSnapshot) bool { return len(rule.Alerts) > 0 }
-		saved.hasAlerts = saved.hasAlerts || slices.ContainsFunc(g.Rules, hasAlerts)
+		saved.hasAlerts = saved.hasAlerts || g.HasAlerts()
 	}
+	if err := r.putState(ctx, stateKey(r.cfg.Member), state); err != nil {
+		r.saved.at = time.Unix(0, 0) // The next comparison finds the save overdue.
+		return err
+	}
+	r.saved = saved
+	r.metrics.stateSaved.Set(float64(now.UnixNano()) / 1e9)
+	return nil
+}
+
+func (r *Ruler) putState(ctx context.Context, key string, state savedState) error {
 	var b bytes.Buffer
 	zw := gzip.NewWriter(&b)
 	if err := json.NewEncoder(zw).Encode(state); err != nil {
@@ -129,21 +155,23 @@ func (r *Ruler) saveState(ctx context.Context) error {
 	if err := zw.Close(); err != nil {
 		return fmt.Errorf("cannot encode the state of alerts: %w", err)
 	}
-	if err := r.deps.State.Put(ctx, stateKey(r.cfg.Member), b.Bytes()); err != nil {
-		r.saved.at = time.Unix(0, 0) // The next comparison finds the save overdue.
+	if err := r.deps.State.Put(ctx, key, b.Bytes()); err != nil {
 		return fmt.Errorf("cannot save the state of alerts: %w", err)
 	}
-	r.saved = saved
-	r.metrics.stateSaved.Set(float64(now.UnixNano()) / 1e9)
 	return nil
 }
 
 // loadState returns the latest state of each group that any member has saved. Unreadable objects are skipped.
 func (r *Ruler) loadState(ctx context.Context) map[string]groupState {
-	latest := map[string]groupState{}
 	if r.deps.State == nil {
-		return latest
+		return map[string]groupState{}
 	}
+	states, _ := r.readStates(ctx, r.log)
+	return latestStates(states)
+}
+
+// readStates returns the saved states by their keys, and whether the bucket has answered all requests for them.
+func (r *Ruler) readStates(ctx context.Context, log *slog.Logger) (states map[string]savedState, complete bool) {
 	var infos []objstore.ObjectInfo
 	err := r.deps.State.List(ctx, StatePrefix, func(info objstore.ObjectInfo) error {
 		if strings.HasSuffix(info.Key, stateSuffix) {
@@ -152,9 +180,11 @@ func (r *Ruler) loadState(ctx context.Context) map[string]groupState {
 		return nil
 	})
 	if err != nil {
-		r.log.Warn("cannot list saved alert state, pending periods may restart",
+		log.Warn("cannot list saved alert state, pending periods may restart",
 			"bucket", r.deps.State.Name(), "err", err)
 	}
+	states = map[string]savedState{}
+	complete = err == nil
 	for _, info := range infos {
 		if time.Since(info.ModTime) > stateGarbage && info.Key != stateKey(r.cfg.Member) {
 			if err := r.deps.State.Delete(ctx, info.Key); err != nil {
@@ -166,16 +196,28 @@ func (r *Ruler) loadState(ctx context.Context) map[string]groupState {
 		if errors.Is(err, objstore.ErrNotFound) {
 			continue
 		}
+		complete = complete && err == nil
 		var state savedState
 		if err == nil {
 			state, err = decodeState(body)
 		}
 		if err != nil {
-			r.log.Warn("cannot read saved alert state, pending periods may restart", "key", info.Key, "err", err)
+			log.Warn("cannot read saved alert state, pending periods may restart", "key", info.Key, "err", err)
 			continue
 		}
-		for k, s := range state.Groups {
-			if other, ok := latest[k]; !ok || s.Last.After(other.Last) {
+		states[info.Key] = state
+	}
+	return states, complete
+}
+
+// latestStates returns the state of each group with the latest evaluation. Of two copies of that evaluation it prefers
+// one that still has its alerts.
+func latestStates(states map[string]savedState) map[string]groupState {
+	latest := map[string]groupState{}
+	for _, key := range slices.Sorted(maps.Keys(states)) {
+		for k, s := range states[key].Groups {
+			other, ok := latest[k]
+			if !ok || s.Last.After(other.Last) || s.Last.Equal(other.Last) && s.HasAlerts() && !other.HasAlerts() {
 				latest[k] = s
 			}
 		}

@@ -199,3 +199,28 @@ func (n *Tenants) DeliveredSince(tenant string, since time.Time) bool {
 	}
 	return !to.lastDelivery().Before(since)
 }
+
+// idle reports whether no alert waits for any of the notifier's Alertmanagers.
+func (n *Notifier) idle() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, t := range n.targets {
+		if !t.queue.idle() {
+			return false
+		}
+	}
+	return len(n.early) == 0
+}
+
+// AllDelivered reports whether every Alertmanager of a tenant has got the alerts that were passed to Send.
+func (n *Tenants) AllDelivered(tenant string) bool {
+	n.mu.Lock()
+	to := n.tenant[tenant]
+	n.mu.Unlock()
+	if to == nil {
+		cfg, _, _ := n.config(tenant) // Invalid settings still have their addresses.
+		return len(cfg.URLs) == 0
+	}
+	// A rejected batch is a failure before its queue is idle, so the order of the checks matters.
+	return to.idle() && to.failure() == nil
+}

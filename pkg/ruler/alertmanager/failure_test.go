@@ -119,3 +119,32 @@ func TestDeliveredSince(t *testing.T) {
 	require.True(t, tenants.DeliveredSince("t", fired))
 	require.False(t, tenants.DeliveredSince("t", time.Now().Add(time.Second)))
 }
+
+func TestAllDeliveredWaitsForEveryAlertmanager(t *testing.T) {
+	good := newReceiver(t)
+	asked, statuses := make(chan struct{}, 1), make(chan int, 1)
+	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		asked <- struct{}{}
+		w.WriteHeader(<-statuses)
+	}))
+	defer slow.Close()
+	n, stop := start(t, nil, nil, good.URL, slow.URL)
+	defer stop()
+	config := func(string) (Config, string, error) { return Config{}, "", nil }
+	tenants := NewTenants(config, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
+	tenants.tenant["t"] = n
+	require.True(t, tenants.AllDelivered("without Alertmanager"))
+
+	n.Send(named("A"))
+	<-asked
+	require.Eventually(t, func() bool { return good.names()["A"] > 0 }, time.Minute, time.Millisecond)
+	inFlight := tenants.AllDelivered("t")
+	statuses <- http.StatusBadRequest
+	require.False(t, inFlight)
+	require.Eventually(t, n.idle, time.Minute, time.Millisecond)
+	require.False(t, tenants.AllDelivered("t"), "the alert was rejected")
+
+	statuses <- http.StatusOK
+	n.Send(named("A"))
+	require.Eventually(t, func() bool { return tenants.AllDelivered("t") }, time.Minute, time.Millisecond)
+}

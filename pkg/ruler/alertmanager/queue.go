@@ -10,6 +10,8 @@ type queue struct {
 	mu    sync.Mutex
 	order []uint64 // hashes of labels; those that are not in items were taken or dropped
 	items map[uint64]*Alert
+	// inFlight is set from take to finish.
+	inFlight bool
 }
 
 func newQueue(capacity int) *queue {
@@ -39,10 +41,11 @@ func (q *queue) put(alerts []*Alert) (dropped int) {
 	return dropped
 }
 
-// take removes up to n alerts.
+// take removes up to n alerts. The caller calls finish when their request has ended.
 func (q *queue) take(n int) []*Alert {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.inFlight = true
 	n = min(n, len(q.order))
 	out := make([]*Alert, 0, n)
 	for _, h := range q.order[:n] {
@@ -74,6 +77,19 @@ func (q *queue) putBack(alerts []*Alert) (dropped int) {
 	}
 	q.order = append(front, q.order...)
 	return dropped
+}
+
+func (q *queue) finish() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.inFlight = false
+}
+
+// idle reports whether no alert waits or is being sent.
+func (q *queue) idle() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.items) == 0 && !q.inFlight
 }
 
 func (q *queue) len() int {

@@ -89,6 +89,7 @@ func (t *target) drain(ctx context.Context) {
 // sendBatch sends the oldest alerts of the queue. It returns false if they must be retried.
 func (t *target) sendBatch(ctx context.Context) bool {
 	batch := t.queue.take(batchSize)
+	defer t.queue.finish()
 	start := time.Now()
 	retry, err := t.n.post(ctx, t.endpoint, batch)
 	m, user := t.n.metrics, t.n.tenant

@@ -40,6 +40,9 @@ type Alert struct {
 	KeepFiringSince time.Time `json:"keepFiringSince,omitzero"`
 	// UndeliveredSince is when the alert began to fire, by the clock. It is zero once a notification has arrived.
 	UndeliveredSince time.Time `json:"undeliveredSince,omitzero"`
+
+	// resolutionDelivered is set once every Alertmanager knows that the alert has ended.
+	resolutionDelivered bool
 }
 
 // resolvedRetention is how long a resolved alert is kept and sent again, for an Alertmanager that was unavailable.

@@ -35,6 +35,22 @@ func (e *Evaluator) Due(now time.Time) []DueAlert {
 	return out
 }
 
+// ConfirmResolutions notes that the alerts which Due has returned so far have arrived. Snapshots then leave out the
+// resolved ones, which may quote lines that are deleted. It reports whether that changes the snapshot.
+func (e *Evaluator) ConfirmResolutions() (changed bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, st := range e.rules {
+		for _, a := range st.active {
+			if a.State == Inactive && !a.LastSentAt.IsZero() && !a.resolutionDelivered {
+				a.resolutionDelivered = true
+				changed = true
+			}
+		}
+	}
+	return changed
+}
+
 // ResendPeriod is the longest time that may pass between two calls of Due. It is short for slow groups, too, because an
 // Alertmanager forgets its alerts when it restarts.
 func (e *Evaluator) ResendPeriod() time.Duration {

@@ -54,6 +54,9 @@ func (e *Evaluator) Snapshot() Snapshot {
 		}
 		for _, h := range slices.Sorted(maps.Keys(st.active)) {
 			a := st.active[h]
+			if a.resolutionDelivered {
+				continue
+			}
 			rs.Alerts = append(rs.Alerts, AlertSnapshot{Alert: *a, Value: strconv.FormatFloat(a.Value, 'g', -1, 64)})
 		}
 		if len(st.series) <= maxSnapshotSeries {
@@ -63,6 +66,22 @@ func (e *Evaluator) Snapshot() Snapshot {
 		}
 		if len(rs.Alerts) > 0 || len(rs.Series) > 0 || len(rs.History) > 0 || rs.Error != "" {
 			out.Rules = append(out.Rules, rs)
+		}
+	}
+	return out
+}
+
+// HasAlerts reports whether any rule has an alert.
+func (s Snapshot) HasAlerts() bool {
+	return slices.ContainsFunc(s.Rules, func(rule RuleSnapshot) bool { return len(rule.Alerts) > 0 })
+}
+
+// HistoryOnly returns the snapshot without alerts, series and errors, all of which may contain text of lines.
+func (s Snapshot) HistoryOnly() Snapshot {
+	out := Snapshot{Last: s.Last}
+	for _, rule := range s.Rules {
+		if len(rule.History) > 0 {
+			out.Rules = append(out.Rules, RuleSnapshot{Key: rule.Key, History: rule.History})
 		}
 	}
 	return out
