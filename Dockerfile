@@ -12,6 +12,8 @@ ARG TARGETPLATFORM
 ARG TARGETARCH
 RUN if [ -n "$PREBUILT" ]; then install -D "$TARGETPLATFORM/logstore" bin/logstore; \
     else GOARCH=$TARGETARCH make build VERSION=$VERSION; fi
+# The time zones of the base image may be months old. A build that cannot reach Debian goes on with them.
+RUN (apt-get update -qq && apt-get install -qq -y tzdata) || echo "cannot update the time zones" >&2
 RUN bash scripts/image.sh files bin/logstore >/image.tar && mkdir /image && tar -C /image -xpf /image.tar
 
 # scripts/image.sh has the files, and reads the settings below for make package.

@@ -2,10 +2,28 @@
 # Makes the image's file system, and the whole image where there is no Docker. Both go to the standard output:
 #   image.sh files BINARY              the file system, as a tar archive; the Dockerfile unpacks it
 #   image.sh archive BINARY ARCH TAG   an archive for docker load, with the settings of the Dockerfile's last stage
+# "image.sh zones DIRECTORY" writes only the time zones. They come from tzdata.zi in $TZDIR or /usr/share/zoneinfo.
 set -euo pipefail
 top=$(dirname "$0")/..
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+
+# zones compiles this machine's time zones into a directory, unless they are older than those in the binary, which they
+# would override. Unlike the compiled files of some systems, the source has all names, such as Canada/Pacific.
+zones() {
+	local source=${TZDIR:-/usr/share/zoneinfo}/tzdata.zi zic ours theirs
+	zic=$(PATH=$PATH:/usr/sbin command -v zic) || true
+	ours=$(sed -n '1s/^# version \([0-9]\{4\}[a-z]\)/\1/p' "$source") || true
+	theirs=$(sed -n 's/^DATA=//p' "$(go env GOROOT)/lib/time/update.bash") || true
+	if [[ -z $zic || -z $ours || -z $theirs || $ours < $theirs ]]; then
+		echo "image: it has only Go's time zones (${theirs:-unknown version}), which may be outdated:" \
+			"install zic and a current tzdata ($source is ${ours:-missing or has no version})" >&2
+		return
+	fi
+	(umask 022 && "$zic" -b fat -d "$1" "$source")
+	echo "$ours" >"$work/+VERSION"
+	install -m 644 "$work/+VERSION" "$1/"
+}
 
 # layer writes the file system around a binary to $work/layer.tar. Loki's image has its program, data and configuration
 # at the same paths, so that a Compose file may change only the image's name.
@@ -23,7 +41,8 @@ layer() {
 	else
 		echo "image: this machine has no $certificates, so the image trusts no authority" >&2
 	fi
-	local tar=(tar -C "$root" --sort=name --mtime=@0 --numeric-owner -f "$work/layer.tar")
+	zones "$root/usr/share/zoneinfo"
+	local tar=(tar -C "$root" --sort=name --mtime=@0 --numeric-owner --hard-dereference -f "$work/layer.tar")
 	"${tar[@]}" --owner=0 --group=0 --exclude=./data --exclude=./loki -c .
 	"${tar[@]}" --owner=10001 --group=10001 -r ./data ./loki
 }
@@ -75,6 +94,7 @@ files/2)
 	layer "$2"
 	cat "$work/layer.tar"
 	;;
+zones/2) zones "$2" ;;
 archive/4)
 	layer "$2"
 	config=$(settings | paste -s -d , -)
@@ -90,7 +110,7 @@ archive/4)
 	tar -C "$work" -cf - manifest.json config.json layer.tar
 	;;
 *)
-	echo "usage: image.sh files BINARY | archive BINARY ARCH TAG" >&2
+	echo "usage: image.sh files BINARY | archive BINARY ARCH TAG | zones DIRECTORY" >&2
 	exit 2
 	;;
 esac

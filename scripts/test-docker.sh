@@ -71,13 +71,16 @@ stand_in() {
 # is downloaded or compiled.
 stand_in_golang() {
 	install -D "$binary" "$work/root/built"
-	install -D /bin/true "$work/root/usr/bin/go"
+	install -D -m 644 "${TZDIR:-/usr/share/zoneinfo}/tzdata.zi" "$work/root/usr/share/zoneinfo/tzdata.zi"
+	install -D -m 644 "$(go env GOROOT)/lib/time/update.bash" "$work/root/goroot/lib/time/update.bash"
+	install -d "$work/root/usr/bin"
+	printf '#!/bin/sh\necho /goroot\n' >"$work/root/usr/bin/go"
 	# Without Go and its modules the notices cannot be made in there, so bash answers that one call with a copy.
 	scripts/notices.sh "$binary" "$work/root/notices"
 	# shellcheck disable=SC2016
 	echo 'bash() { [[ $1 == */notices.sh && -f $1 ]] && cat /notices >"$3"; }' >"$work/root/bashrc"
 	printf '#!/bin/sh\ninstall -D /built bin/logstore\n' >"$work/root/usr/bin/make"
-	chmod +x "$work/root/usr/bin/make"
+	chmod +x "$work"/root/usr/bin/{go,make}
 	stand_in golang:1.26 'ENV PATH=/usr/bin:/bin BASH_ENV=/bashrc' /etc/ssl/certs/ca-certificates.crt \
-		/bin/{sh,bash,cat,chmod,ln,mkdir,mktemp,rm,tar} /usr/bin/{dirname,install}
+		/bin/{sh,bash,cat,chmod,ln,mkdir,mktemp,rm,sed,tar} /usr/bin/{dirname,install} /usr/sbin/zic
 }

@@ -25,14 +25,14 @@ import (
 func TestPackages(t *testing.T) {
 	t.Parallel()
 	needs.Root(t)
-	for _, program := range []string{"dpkg", "bsdtar", "zstd", "curl", "ip", "mount"} {
+	for _, program := range []string{"dpkg", "bsdtar", "zstd", "curl", "ip", "mount", "zic"} {
 		needs.Program(t, program)
 	}
 	needs.Permission(t, "mount in a namespace", exec.Command(needs.Program(t, "unshare"), "--mount", "--net", "true"))
 	dir := t.TempDir()
 	run := func(name string, args ...string) {
 		cmd := exec.Command(filepath.Join(harness.Root, "scripts", name), args...)
-		cmd.Env = append(os.Environ(), "BINARY="+harness.Binary(t), "GZIP_LEVEL=1")
+		cmd.Env = append(os.Environ(), "BINARY="+harness.Binary(t), "GZIP_LEVEL=1", "TZDIR="+zoneSource(t, "2999a"))
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 	}
@@ -110,4 +110,6 @@ func checkImage(t *testing.T, file string) {
 	require.Contains(t, config.Config.Env, "LOGSTORE_IMAGE=1")
 	require.Equal(t, []int{10001, 10001}, []int{files["/data"].Uid, files["/loki"].Uid})
 	require.EqualValues(t, 0o1777, files["/tmp"].Mode)
+	require.Contains(t, files, "/usr/share/zoneinfo/Canada/Pacific")
+	require.EqualValues(t, 0o644, files["/usr/share/zoneinfo/Canada/Pacific"].Mode)
 }
