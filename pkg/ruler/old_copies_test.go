@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/objstore"
 	"logstore/pkg/ruler/rules"
 )
@@ -171,6 +172,7 @@ func TestRemovedRuleKeepsNoAlert(t *testing.T) {
 }
 
 func TestAlertsThatNoMemberTakesOverExpire(t *testing.T) {
+	testshort.Skip(t)
 	for _, next := range []string{"a", "b"} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLeak(t)
