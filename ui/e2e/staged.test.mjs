@@ -24,6 +24,7 @@ before(async () => {
     (i) => `${i % 6 ? 'INFO' : 'ERROR'} finished for ${i % 3 ? 'ann' : 'bob'} with ${i} pages request_id=${id(i)}`,
   );
   await stream('proxy', (i) => `10.0.0.1 - - [-] "GET /jobs/${i} HTTP/1.1" 200 15 "-" "curl" rt=0.250 ${id(i)}`);
+  await stream('worker', (i) => `level=${i % 3 ? 'info' : 'error'} msg="job done" duration=${i % 3 ? 10 : 40}ms`);
   await stream('docker', (i) => JSON.stringify({ level: 'WARNING', duration: 7, log: `tray=t${i % 2}` }));
 });
 
@@ -155,6 +156,10 @@ test('the table in an older link has the same values', async () => {
   await shows('bob 100 148.5 148.5 282.2 294 297 14,850');
   await old('{app="docker"} | json | line_format "{{.log}}"', { by: 'tray', sort: '0' });
   await shows('t0 150', 't1 150');
+  await old('{app="worker"} | logfmt | line_format "{{.msg}}"', { by: 'level', of: 'duration' });
+  await shows(`info 200 ${'10 ms '.repeat(5)}2 s`, `error 100 ${'40 ms '.repeat(5)}4 s`);
+  await old('{app="worker"} | logfmt | label_format level="{{upper .level}}"', { by: 'level' });
+  await shows('INFO 200', 'ERROR 100');
   await old('{app="docker"}', { by: 'level' });
   await shows('WARNING 300');
   await old('{app=~"docker|proxy"}', { of: 'duration' });

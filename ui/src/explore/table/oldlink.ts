@@ -1,10 +1,11 @@
 // Links and saved queries of older releases describe a table, or an order of lines, by parameters. These become pipes.
+import { addStage } from '../../logql';
 import { columnText } from '../../search/pipes';
 import { withPipes } from '../../search/refine';
 import { nameText } from '../../search/write';
 import { amend, param } from '../../url';
 import { accessParser } from '../fields/access';
-import { type Field, pipeName, reading } from '../fields/catalogue';
+import { type Field, pipeName, reading, withParsers } from '../fields/catalogue';
 import { rewritesLines } from '../fields/clicks';
 
 // A marked line stands among the lines of its time, so it cancels the order.
@@ -12,12 +13,13 @@ export const isOldLink = () => param('tab') === 'table' || !!(param('top') && !p
 
 // upgradeLink replaces the address. terms and log are the query of the link, and fields is its catalogue.
 export function upgradeLink(terms: string[], log: string, fields: Field[]) {
-  const stages: string[] = [];
+  const copies = new Set<string>();
+  const parsed: Field[] = [];
   const nameOf = (id: string) => {
     const field = fields.find((f) => f.id === id);
     if (!field) return nameText(id);
-    // The parameters meant one field. In a pipe, these names would also stand for the fields of other formats, so a
-    // stage gives the field a name of its own.
+    // The parameters meant one label: the one that the query's stages, or else the field's parser, had set. In a pipe,
+    // these names would also stand for the fields of other formats, so a stage copies the label to a name of its own.
     const { name, sources } = field;
     const parsers = sources.filter((from) => ['json', 'logfmt', 'access'].includes(from));
     const isShared =
@@ -26,14 +28,18 @@ export function upgradeLink(terms: string[], log: string, fields: Field[]) {
       terms = reading(terms, field);
       return pipeName(field);
     }
-    const label = name === 'duration' && parsers[0] === 'access' ? 'request_seconds' : `logged_${name}`;
-    for (const from of parsers)
-      stages.push(from === 'access' ? accessParser(name, label) : `| ${from} ${label}="${name}"`);
-    return label;
+    if (parsers[0] === 'access') {
+      const label = name === 'duration' ? 'request_seconds' : `logged_${name}`;
+      copies.add(accessParser(name, label));
+      return label;
+    }
+    parsed.push(field);
+    copies.add(`| label_format logged_${name}="{{.${name}}}"`);
+    return `logged_${name}`;
   };
   const isTable = param('tab') === 'table';
   const pipes = isTable ? tableOf(nameOf) : `sort ${nameOf(param('top'))} desc`;
-  if (stages.length) terms = [[rewritesLines(log) ? terms[0] : log, ...stages].join(' ')];
+  if (copies.size) terms = [[...copies].reduce(addStage, withParsers(rewritesLines(log) ? terms[0] : log, parsed))];
   amend({ q: withPipes(terms, pipes), by: '', of: '', top: '', sort: '', ...(isTable && { tab: '' }) });
 }
 
