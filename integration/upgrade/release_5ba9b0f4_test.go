@@ -55,7 +55,11 @@ func last5ba9b0f4(s *store) {
 	last040bda7a(s)
 	s.stop()
 	s.replayHints(filepath.Join(s.dir, "hinted"))
+	s.undoExpiry()
+}
 
+// undoExpiry starts the store without the retention of the tenant "mistyped", and asks for the lines that return.
+func (s *store) undoExpiry() {
 	harness.WriteFile(s.t, s.dir, "overrides.yaml", "overrides: {}")
 	s.start("HOME_STORE=filesystem", "COMPACT=1s", "RESYNC=1s")
 	harness.Eventually(s.t, 90*time.Second, "the expiry is undone", func() bool {

@@ -33,14 +33,23 @@ var releaseE86cb79f = release{
 	restored:   restored9722fda6,
 }
 
-// TestReleasedUnfinishedStop starts a member whose stop was cut short under 0.12.0. It must have its lines, or else say
-// that they are missing.
+// TestReleasedUnfinishedStop starts a member whose stop was cut short under a release. It must have its lines, or else
+// say that they are missing.
 func TestReleasedUnfinishedStop(t *testing.T) {
 	t.Parallel()
+	for _, r := range []*release{&releaseE86cb79f, &release6fdaa5e2} {
+		t.Run(r.commit, func(t *testing.T) {
+			t.Parallel()
+			resumeUnfinishedStop(t, r)
+		})
+	}
+}
+
+func resumeUnfinishedStop(t *testing.T, r *release) {
 	for name, hasLog := range map[string]bool{"with its log": true, "without its log": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newStore(t, &releaseE86cb79f)
+			s := newStore(t, r)
 			disk := filepath.Join(s.dir, "stopped")
 			redirectAbsentServers(t, disk)
 			// Old records expire, so the stop must look recent.

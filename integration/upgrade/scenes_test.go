@@ -37,6 +37,7 @@ var scenes = []scene{
 	{"migrate", &release9722fda6, playMigrate},
 	{"tables", &releaseE86cb79f, playTables},
 	{"lost-days", &releaseE86cb79f, playLostDays},
+	{"rules-of-searches", &release6fdaa5e2, playRulesOfSearches},
 }
 
 const (
