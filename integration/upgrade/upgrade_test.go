@@ -38,7 +38,8 @@ func repeated(log string) []string {
 // TestRollingUpgrade replaces the binaries of three members one by one under load, runs the mixed cluster for a while,
 // completes the upgrade, and then goes back to the old version. $LOGSTORE_OLD is the old binary
 // (scripts/rolling-upgrade.sh builds one). No result may be incomplete without a warning, no push may be rejected,
-// deleted lines must stay deleted, and no error may be logged repeatedly. A dashboard is refreshed at each step.
+// deleted lines must stay deleted, and no error may be logged repeatedly. A dashboard is refreshed at each step. From
+// 0.13.0 on, the rules that its web page wrote must keep their states.
 func TestRollingUpgrade(t *testing.T) {
 	old := os.Getenv("LOGSTORE_OLD")
 	if old == "" {
@@ -50,6 +51,10 @@ func TestRollingUpgrade(t *testing.T) {
 	refresh, hasDashboard := func(string) {}, isAtLeast(t, old, &release9722fda6)
 	if hasDashboard {
 		c.Args = append(c.Args, "-querier.tsdb-max-bytes-per-shard=50KB") // Peers run parts, as for a large query.
+	}
+	var rules *storedRules
+	if isAtLeast(t, old, &release6fdaa5e2) {
+		rules = newStoredRules(t, c)
 	}
 	c.InBucket()
 	if hasDashboard {
@@ -65,10 +70,17 @@ func TestRollingUpgrade(t *testing.T) {
 		p.Bin = bin
 		j.Revive(i)
 		time.Sleep(harness.Pick(5*time.Second, 30*time.Second))
-		refresh(fmt.Sprintf("loki-%d runs %s", i+1, cmp.Or(bin, "this version")))
+		when := fmt.Sprintf("loki-%d runs %s", i+1, cmp.Or(bin, "this version"))
+		refresh(when)
+		if rules != nil {
+			rules.requireUnchanged(when)
+		}
 	}
 	time.Sleep(5 * time.Second)
 	refresh("before")
+	if rules != nil {
+		rules.copyFrom(page6fdaa5e2)
+	}
 	secret := func(p *harness.Process) string {
 		_, body, err := p.Get("/loki/api/v1/query_range?query=" + url.QueryEscape(`{job=~"secret.*"}`))
 		require.NoError(t, err)
