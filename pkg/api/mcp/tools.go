@@ -76,9 +76,9 @@ var tools = []tool{
 			"query": {"string", `LogQL, or terms that all match: timeout "connection reset" service:cart ` +
 				`level>=error status:(502 OR 504) duration>500ms pod:api-* -healthz. Words match in any case, also ` +
 				`in attributes. Fields are labels, JSON, logfmt, and status, method, path, route and duration of ` +
-				`access logs. Subsearch: id:in(level:error | fields id). Then LogQL stages | where TERMS | stats count, ` +
-				`share(level:error), p95(duration) by (_time:1h, route) | sort count desc | limit 5; top user; ` +
-				`histogram duration; fields _time, user`},
+				`access logs. Subsearch: id:in(level:error | fields id). Then LogQL stages | where TERMS | stats ` +
+				`count, share(level:error), p95(duration) by (_time:1h, route) | sort count desc | limit 5; ` +
+				`top user; histogram duration; fields _time, user`},
 			"limit":        {"integer", "Lines, default 10"},
 			"context":      {"integer", "Lines of the same stream before and after each, at most 20"},
 			"oldest_first": {"boolean", "Shows how something began"},
