@@ -213,6 +213,9 @@ func newWatcher(name string, files Files, m *Metrics, log *slog.Logger) (*watche
 		return nil, err
 	}
 	w.note(true)
+	if files != (Files{}) {
+		m.watch(w)
+	}
 	return w, nil
 }
 
@@ -302,7 +305,12 @@ func (f Files) read(before *state) (*state, error) {
 }
 
 // Metrics are those of all TLS configurations of a process.
-type Metrics struct{ successful, expiry *prometheus.GaugeVec }
+type Metrics struct {
+	successful, expiry *prometheus.GaugeVec
+
+	mu       sync.Mutex
+	watchers []*watcher
+}
 
 // NewMetrics registers them.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
@@ -314,6 +322,31 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "logstore_tls_certificate_expiry_timestamp_seconds", Help: "Unix time at which the certificate of this process expires.",
 		}, []string{"of"}),
 	}
-	reg.MustRegister(m.successful, m.expiry)
+	reg.MustRegister(m)
 	return m
+}
+
+func (m *Metrics) watch(w *watcher) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.watchers = append(m.watchers, w)
+}
+
+// Describe implements prometheus.Collector.
+func (m *Metrics) Describe(descs chan<- *prometheus.Desc) {
+	m.successful.Describe(descs)
+	m.expiry.Describe(descs)
+}
+
+// Collect implements prometheus.Collector. It reloads the files first: members keep their connections for months, so
+// no handshake may come to notice a renewed certificate.
+func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
+	m.mu.Lock()
+	watchers := m.watchers
+	m.mu.Unlock()
+	for _, w := range watchers {
+		w.look()
+	}
+	m.successful.Collect(metrics)
+	m.expiry.Collect(metrics)
 }

@@ -219,3 +219,28 @@ func TestAuthoritiesOfClients(t *testing.T) {
 		f(two, true)
 	})
 }
+
+func TestMetricsFollowFilesWithoutConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		ca := certstest.NewCA(t, "ca")
+		files := certs.Files{CertFile: filepath.Join(dir, "cert"), KeyFile: filepath.Join(dir, "key")}
+		issue := func(until time.Time) {
+			cert, key := ca.IssueUntil(t, "member", until)
+			require.NoError(t, os.WriteFile(files.CertFile, cert, 0o600))
+			require.NoError(t, os.WriteFile(files.KeyFile, key, 0o600))
+		}
+		issue(time.Now().Add(time.Hour))
+		reg := prometheus.NewRegistry()
+		_, err := certs.Server("grpc", certs.ServerConfig{Files: files}, certs.NewMetrics(reg), slog.New(slog.DiscardHandler))
+		require.NoError(t, err)
+
+		renewedUntil := time.Now().Add(90 * 24 * time.Hour)
+		issue(renewedUntil)
+		time.Sleep(time.Second)
+		families, err := reg.Gather()
+		require.NoError(t, err)
+		require.Equal(t, "logstore_tls_certificate_expiry_timestamp_seconds", families[0].GetName())
+		require.EqualValues(t, renewedUntil.Unix(), families[0].GetMetric()[0].GetGauge().GetValue())
+	})
+}
