@@ -9,8 +9,9 @@ type runtimeMetrics struct {
 func newRuntimeMetrics(reg prometheus.Registerer) *runtimeMetrics {
 	m := &runtimeMetrics{successful: prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "loki_runtime_config_last_reload_successful",
-		Help: "Whether the last reload of the runtime configuration file was successful.",
+		Help: "Whether the last reload of the runtime configuration file was successful; 1 without such a file.",
 	})}
+	m.successful.Set(1)
 	if reg != nil {
 		reg.MustRegister(m.successful)
 	}

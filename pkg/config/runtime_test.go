@@ -219,3 +219,9 @@ func TestTextAfterTheRuntimeDocumentIsReported(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, strings.Join(ignored, ""), "syntax error at o.yaml")
 }
+
+func TestNoRuntimeFileIsNoFailedReload(t *testing.T) {
+	r := NewRuntime(&Config{}, nil, nil, nil)
+	require.NoError(t, r.Load())
+	require.Equal(t, 1.0, testutil.ToFloat64(r.metrics.successful))
+}
