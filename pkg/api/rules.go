@@ -69,7 +69,7 @@ func (a *API) listRules(w http.ResponseWriter, r *http.Request, id string) error
 		}
 	}
 	groups, err := a.deps.Ruler.Groups(r.Context(), id, r.PathValue("namespace"), want)
-	warnings := a.deps.Ruler.RuleWarnings(id)
+	warnings := a.deps.Ruler.RuleWarnings(r.Context(), id)
 	if err != nil {
 		return withRuleWarnings(ruleError(err), warnings)
 	}
@@ -78,7 +78,7 @@ func (a *API) listRules(w http.ResponseWriter, r *http.Request, id string) error
 
 func (a *API) getRuleGroup(w http.ResponseWriter, r *http.Request, id string) error {
 	g, err := a.deps.Ruler.Group(r.Context(), id, r.PathValue("namespace"), r.PathValue("group"))
-	warnings := a.deps.Ruler.RuleWarnings(id)
+	warnings := a.deps.Ruler.RuleWarnings(r.Context(), id)
 	if err != nil {
 		return withRuleWarnings(ruleError(err), warnings)
 	}

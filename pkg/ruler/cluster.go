@@ -81,6 +81,7 @@ func NewCluster(cfg Config, deps ClusterDeps) (*Cluster, error) {
 		}
 		return m.Status(id), nil
 	})
+	callLoadWarnings.Serve(deps.Server, m.serveLoadWarnings)
 	callKnown.Serve(deps.Server, func(ctx context.Context, _ cluster.None) (map[string]string, error) {
 		return m.Fingerprints(ctx)
 	})
@@ -146,8 +147,8 @@ func (m *Cluster) notifyMembers() {
 }
 
 // RuleWarnings returns warnings if not all rules of a tenant are evaluated.
-func (m *Cluster) RuleWarnings(tenant string) []string {
-	warnings := slices.Concat(m.Warnings(), m.divergence.Warnings(tenant))
+func (m *Cluster) RuleWarnings(ctx context.Context, tenant string) []string {
+	warnings := slices.Concat(m.loadWarnings(ctx, tenant), m.Warnings(), m.divergence.Warnings(tenant))
 	switch {
 	case m.deps.ReadOnly:
 		warnings = append(warnings, "no rules are evaluated: this store is read-only")
@@ -168,7 +169,7 @@ func (m *Cluster) AllStatus(ctx context.Context) ([]rules.GroupStatus, []string,
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	return groups, slices.Concat(m.RuleWarnings(id), unanswered, deliveryWarnings(groups)), nil
+	return groups, slices.Concat(m.RuleWarnings(ctx, id), unanswered, deliveryWarnings(groups)), nil
 }
 
 // gatherStatus returns the groups of all members that answer, and a warning for each other member. id is the tenant of

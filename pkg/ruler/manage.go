@@ -1,6 +1,7 @@
 package ruler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +31,7 @@ func (r *Ruler) Groups(ctx context.Context, tenant, namespace string, want map[s
 		if len(got.errs) > 0 && got.count == 0 {
 			return nil, got.errs[0]
 		}
-		return nil, ErrNoGroups
+		return nil, cmp.Or(got.unread(), ErrNoGroups)
 	}
 	for _, groups := range out {
 		slices.SortFunc(groups, func(a, b rules.Group) int { return strings.Compare(a.Name, b.Name) })
@@ -56,7 +57,8 @@ func filter(g rules.Group, want map[string]string) (rules.Group, bool) {
 // Group returns one group.
 func (r *Ruler) Group(ctx context.Context, tenant, namespace, group string) (rules.Group, error) {
 	if !r.Writable() {
-		return rules.Group{}, readOnly("GetRuleGroup unsupported in rule local store")
+		// Grafana asks for a group to learn whether it may edit rules. Loki answers that with 400, and changes with 500.
+		return rules.Group{}, invalid("GetRuleGroup unsupported in rule local store")
 	}
 	got := r.load(ctx, tenant)
 	for _, e := range got.groups[tenant][namespace] {

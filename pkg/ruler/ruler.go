@@ -3,7 +3,7 @@ package ruler
 import (
 	"cmp"
 	"context"
-	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -42,7 +42,7 @@ type Ruler struct {
 	reported string // the files and errors that were logged last
 	begun    bool
 	files    fileGroups
-	again    <-chan time.Time // fires while a change of a rule file is held back; nil otherwise
+	again    <-chan time.Time // fires while a change of a rule file is held back, or to retry; nil otherwise
 	copies   copySearch
 	saved    lastSave
 
@@ -50,6 +50,8 @@ type Ruler struct {
 	runners map[key]*runner
 	stopped map[key]stoppedGroup // state of groups that were reassigned or removed
 	stray   []string             // warnings about files that belong to no tenant
+	// loadErrs are the errors of the last synchronisation.
+	loadErrs []error
 }
 
 // New returns a ruler. It starts nothing.
@@ -177,10 +179,15 @@ func (r *Ruler) sync(ctx context.Context, why string) {
 	r.again = nil
 	if r.files, held = r.files.settle(&got, time.Now()); held {
 		r.again = time.After(settlePoll)
+	} else if r.cfg.PollInterval > retryPeriod && slices.ContainsFunc(got.errs, isUnreadable) {
+		r.again = time.After(retryPeriod)
 	}
 	r.memory.count(&got)
 	want, errs := r.wanted(&got)
-	got.errs = append(got.errs, errs...)
+	got.errs = slices.DeleteFunc(append(got.errs, errs...), func(err error) bool {
+		id := asLoadError(err).tenant
+		return id != allTenants && id != noTenant && !r.enabled(id)
+	})
 	r.report(&got)
 	r.metrics.known.Set(float64(got.count))
 	r.metrics.loadFailures.Set(float64(len(got.errs)))
@@ -204,7 +211,8 @@ func (r *Ruler) wanted(got *loaded) (map[key]storedGroup, []error) {
 			for _, e := range got.groups[id][namespace] {
 				n++
 				if err := r.checkLimits(id, n, len(e.group.Rules)); err != nil {
-					errs = append(errs, errors.New("tenant "+id+", namespace "+namespace+", group "+e.group.Name+": "+err.Error()))
+					err = fmt.Errorf("tenant %s, namespace %s, group %s: %w", id, namespace, e.group.Name, err)
+					errs = append(errs, invalidRules(id, err)...)
 					continue
 				}
 				if r.deps.Owns(id, namespace, e.group.Name) || e.file == "" && r.deps.Differs != nil && r.deps.Differs(id) {
@@ -336,6 +344,7 @@ func (r *Ruler) report(got *loaded) {
 	}
 	r.mu.Lock()
 	r.stray = stray
+	r.loadErrs = got.errs
 	r.mu.Unlock()
 	warnings := got.warnings()
 	reported := strings.Join(slices.Concat(files, []string{""}, errs, []string{""}, stray, warnings), "\n")
@@ -343,13 +352,8 @@ func (r *Ruler) report(got *loaded) {
 		return
 	}
 	r.reported = reported
-	unread := false
 	for _, err := range got.errs {
-		what := "invalid rules skipped"
-		if errors.As(err, &unreadError{}) {
-			what, unread = "cannot read rules, keeping the last ones", true
-		}
-		r.log.Error(what, "err", err)
+		r.log.Error(asLoadError(err).logMessage(), "err", err)
 	}
 	for _, w := range warnings {
 		r.log.Warn(ignoredKeyMessage, "warning", w)
@@ -359,9 +363,10 @@ func (r *Ruler) report(got *loaded) {
 	}
 	where := strings.Join(r.deps.Store.where(), "; ")
 	switch {
+	case got.unread() != nil: // The groups are those of an earlier load.
 	case got.count > 0:
 		r.log.Info("rules loaded", "groups", got.count, "tenants", len(got.groups), "files", strings.Join(files, ","), "looked_in", where)
-	case !unread:
+	case len(got.errs) == 0:
 		r.log.Info("no rule groups found", "looked_in", where)
 	}
 }

@@ -46,6 +46,8 @@ type testCluster struct {
 
 	up           sync.Map    // has the names of the running members
 	undelivering atomic.Bool // alerts do not arrive
+
+	configure func(*Config) // changes the defaults
 }
 
 func newTestCluster(t *testing.T) *testCluster {
@@ -74,6 +76,9 @@ func (c *testCluster) start(t *testing.T, name string) *member {
 	m := &member{}
 	cfg := DefaultConfig
 	cfg.Member = name
+	if c.configure != nil {
+		c.configure(&cfg)
+	}
 	r, err := New(cfg, Deps{
 		Store: NewBucket(c.bucket, false), State: c.bucket, Limits: c.limits, Logger: c.logger, Registerer: prometheus.NewRegistry(),
 		Query: func(ctx context.Context, _ string, ts time.Time) ([]rules.Sample, error) {

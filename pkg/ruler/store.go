@@ -145,7 +145,8 @@ func (s *Store) load(ctx context.Context, tenant string, onlyNames bool) loaded 
 		for _, e := range entries {
 			key := [3]string{e.tenant, e.namespace, e.group.Name}
 			if other, ok := seen[key]; ok {
-				out.errs = append(out.errs, fmt.Errorf("%s: group %q of namespace %q is already defined in %s", e.file, e.group.Name, e.namespace, other))
+				err := fmt.Errorf("%s: group %q of namespace %q is already defined in %s", e.file, e.group.Name, e.namespace, other)
+				out.errs = append(out.errs, invalidRules(e.tenant, err)...)
 				continue
 			}
 			seen[key] = e.file

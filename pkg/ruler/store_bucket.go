@@ -117,6 +117,18 @@ func (o *groupLoader) prefixOf(id string) string {
 	return GroupsPrefix + id + "/"
 }
 
+// tenantOf returns the tenant that may see the errors of an object.
+func (o *groupLoader) tenantOf(key string) string {
+	id, _, nested := strings.Cut(strings.TrimPrefix(key, GroupsPrefix), "/")
+	switch {
+	case !o.isGroup(key) && (o.single || !nested && o.directory == nil):
+		return tenant.Default
+	case !nested:
+		return noTenant
+	}
+	return id
+}
+
 // list returns the objects under a prefix, in ascending order.
 func (o *groupLoader) list(ctx context.Context, prefix string) ([]objstore.ObjectInfo, error) {
 	var infos []objstore.ObjectInfo
@@ -162,7 +174,8 @@ func (o *groupLoader) load(ctx context.Context, id string, onlyNames bool) ([]st
 	prefix := o.prefixOf(id)
 	infos, err := o.list(ctx, prefix)
 	if err != nil {
-		return o.cached(id), []error{err}
+		last := o.cached(id)
+		return last, []error{loadError{error: err, unreadable: true, kept: len(last) > 0}}
 	}
 	infos, errs := o.withoutStray(infos)
 	there := map[string]bool{}
@@ -249,7 +262,12 @@ func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject) cachedObje
 	case !o.holdsRules(info.Key) || errors.Is(b.err, objstore.ErrNotFound):
 		return cachedObject{}
 	case b.err != nil:
-		return cachedObject{entries: old.entries, errs: []error{fmt.Errorf("cannot read rules: %w", b.err)}}
+		return cachedObject{entries: old.entries, errs: []error{loadError{
+			error:      fmt.Errorf("cannot read rules: %w", b.err),
+			tenant:     o.tenantOf(info.Key),
+			unreadable: true,
+			kept:       len(old.entries) > 0,
+		}}}
 	}
 	c := cachedObject{size: info.Size, mod: info.ModTime}
 	rel := strings.TrimPrefix(info.Key, GroupsPrefix)
@@ -264,6 +282,7 @@ func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject) cachedObje
 	default:
 		c.entries, c.errs = parseRules(o.fileName(info.Key), id, rest, b.bytes, old.entries)
 	}
+	c.errs = invalidRules(o.tenantOf(info.Key), c.errs...)
 	if o.now().Sub(info.ModTime) > settled {
 		o.cache[info.Key] = c
 	} else {

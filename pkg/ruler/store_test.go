@@ -267,7 +267,7 @@ func TestReportOfAnUnreadStore(t *testing.T) {
 	require.Contains(t, empty, "no rule groups found")
 	require.NotContains(t, empty, "level=ERROR")
 	dead := report(deadBucket{objstoretest.NewMemory()})
-	require.Contains(t, dead, `msg="cannot read rules, keeping the last ones" err="cannot list rule groups in`)
+	require.Contains(t, dead, `msg="cannot read rules, not evaluating them" err="cannot list rule groups in`)
 	require.NotContains(t, dead, "no rule groups found")
 	require.NotContains(t, dead, "invalid rules")
 }
