@@ -106,3 +106,12 @@ test('the notice goes when notifications arrive', async () => {
   await alerts.first().waitFor();
   assert.equal(await page.getByRole('alert').count(), 0);
 });
+
+test('rules that cannot be read are not shown as no rules', async () => {
+  const json = { data: { groups: [] }, warnings: ['rules cannot be read: HTTP 403'] };
+  await page.route(/prometheus\/api\/v1\/rules/, (route) => route.fulfill({ json }));
+  await open(page, 'operate');
+  await page.locator('.sum .odd', { hasText: 'rules not running' }).click();
+  await page.getByText('rules cannot be read: HTTP 403').waitFor();
+  await page.locator('#rules').getByText('No rules are known to be running').waitFor();
+});

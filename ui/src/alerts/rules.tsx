@@ -85,7 +85,9 @@ export function RulesPart({ rules }: { rules: Rules }) {
       </header>
       {error && <Notice kind="bad">Failed to delete the rule: {error}</Notice>}
       {rows.length === 0 ? (
-        <p class="none">No rules yet.</p>
+        <p class="none">
+          {rules.warnings.length ? 'No rules are known to be running. See the warning above.' : 'No rules yet.'}
+        </p>
       ) : (
         <table class="rules">
           <thead>

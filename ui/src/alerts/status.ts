@@ -109,5 +109,6 @@ export function alertsState({ groups, warnings }: Rules): [string, string] {
     if (n) return [`${n} ${state}`, looks[state]];
   }
   if (warnings.some(wasUndelivered)) return ['some not delivered', 'odd'];
+  if (warnings.length) return [rules.length ? 'some rules may not run' : 'rules not running', 'odd'];
   return rules.length ? ['0 firing', 'good'] : ['no rules', ''];
 }
