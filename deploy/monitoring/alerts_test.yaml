@@ -1,4 +1,5 @@
 # Run by: promtool test rules deploy/monitoring/alerts_test.yaml
+# integration/deploy/alert_faults_test.go tries each rule with a passing and a lasting fault.
 rule_files: [../helm/logstore/files/alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -16,7 +17,6 @@ tests:
       - {series: 'logstore_ring_member_up{job="logs", namespace="n", pod="b", member="b"}', values: '1x120'}
       - {series: 'logstore_ring_member_up{job="logs", namespace="n", pod="b", member="c"}', values: '1x22 0x8 stale'}
       - {series: 'logstore_ring_member_up{job="logs", namespace="n", pod="c", member="c"}', values: '1x20 stale'}
-      - {series: 'logstore_querier_incomplete_reads_total{namespace="n", pod="a"}', values: '0x22 1+1x97'}
     alert_rule_test:
       - {eval_time: 9m, alertname: LogstoreMemberUnhealthy}
       - eval_time: 13m
@@ -26,13 +26,6 @@ tests:
             exp_annotations:
               summary: The member c is not responding to its peers
               description: Other members are handling its pushes and queries. Restart it; after some minutes its peers remove it from the ring.
-      - eval_time: 14m
-        alertname: LogstoreIncompleteReads
-        exp_alerts:
-          - exp_labels: {severity: critical, namespace: n}
-            exp_annotations:
-              summary: Query results may be missing lines from unresponsive members
-              description: "More members are down than there are spare replicas, or a member is unresponsive or rejects calls. The lines reappear when it recovers. Not answering: c."
       - eval_time: 40m
         alertname: LogstoreMemberDown
         exp_alerts:
@@ -56,49 +49,28 @@ tests:
       - expr: count by (member, alertstate) (ALERTS{alertname="LogstoreMemberUnhealthy"})
         eval_time: 5m
         exp_samples: [{labels: '{member="c", alertstate="firing"}', value: 1}]
-  # Each of the others, from its cause.
+  # A member that causes query warnings stays in the ring, and the alert names it.
   - interval: 1m
     input_series:
-      - {series: 'logstore_distributor_degraded_writes_total{pod="a"}', values: '0+5x300'}
-      - {series: 'logstore_ring_foreign_cluster_labels{pod="a"}', values: '1x300'}
-      - {series: 'loki_ingester_chunks_flush_failures_total{pod="a"}', values: '0+1x300'}
-      - {series: 'logstore_ingester_memory_bytes{pod="a"}', values: '95x300'}
-      - {series: 'logstore_ingester_memory_limit_bytes{pod="a"}', values: '100x300'}
-      - {series: 'loki_ingester_wal_disk_full_failures_total{pod="a"}', values: '0+1x300'}
-      - {series: 'loki_ingester_wal_disk_usage_percent{pod="a"}', values: '0.85x300'}
-      - {series: 'loki_request_duration_seconds_count{pod="a", route="push", status_code="500"}', values: '0+10x300'}
-      - {series: 'loki_request_duration_seconds_count{pod="a", route="push", status_code="204"}', values: '0+90x300'}
-      - {series: 'loki_panic_total{pod="a"}', values: '0+1x300'}
-      - {series: 'logstore_store_corrupt_chunks_total{pod="a"}', values: '0+1x300'}
-      - {series: 'logstore_index_files_not_uploaded{pod="a"}', values: '9x300'}
-      - {series: 'logstore_cache_breaker_open{pod="a"}', values: '1x300'}
-      # Compaction succeeds for the last time after ten minutes; only one member does it.
-      - {series: 'loki_boltdb_shipper_compact_tables_operation_last_successful_run_timestamp_seconds{pod="a"}', values: '0+60x10 600x290'}
-      - {series: 'loki_boltdb_shipper_compact_tables_operation_last_successful_run_timestamp_seconds{pod="b"}', values: '0x300'}
-      - {series: 'loki_compactor_apply_retention_operation_total{pod="a", status="failure"}', values: '0+1x300'}
-      - {series: 'loki_compactor_apply_retention_operation_total{pod="a", status="success"}', values: '0+1x10 10x290'}
-      - {series: 'logstore_compactor_lag_seconds{pod="a", work="index"}', values: '4000x300'}
-      - {series: 'logstore_compactor_damaged_objects{pod="a"}', values: '1x300'}
-      - {series: 'logstore_retention_pending_bytes{pod="a", tenant="acme"}', values: '1000000x300'}
-      - {series: 'logstore_retention_conflicting_clusters{pod="a"}', values: '1x300'}
-      - {series: 'loki_prometheus_rule_evaluation_failures_total{pod="a", user="acme", rule_group="r"}', values: '0+1x300'}
-      - {series: 'logstore_ruler_divergent_tenants{pod="a"}', values: '1x300'}
-      - {series: 'loki_prometheus_notifications_errors_total{pod="a"}', values: '0+1x300'}
-      - {series: 'logstore_tls_certificate_expiry_timestamp_seconds{pod="a", of="http"}', values: '86400x300'}
-      - {series: 'logstore_auth_last_reload_successful{pod="a"}', values: '0x300'}
-      - {series: 'loki_discarded_samples_total{tenant="acme", reason="rate_limited"}', values: '0+1x300'}
+      - {series: 'logstore_ring_member_up{namespace="n", pod="a", member="a"}', values: '1x20'}
+      - {series: 'logstore_ring_member_up{namespace="n", pod="a", member="c"}', values: '0x20'}
+      - {series: 'logstore_querier_incomplete_reads_total{namespace="n", pod="a"}', values: '0+1x20'}
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: LogstoreIncompleteReads
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: n}
+            exp_annotations:
+              summary: Query results may be missing lines from unresponsive members
+              description: "More members are down than there are spare replicas, or a member is unresponsive or rejects calls. The lines reappear when it recovers. Not answering: c."
+  # In a slow rolling restart, each member fails its readiness probes for three minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'loki_request_duration_seconds_count{pod="a", route="ready", status_code="503"}', values: '0+6x3 18x20'}
+      - {series: 'loki_request_duration_seconds_count{pod="b", route="ready", status_code="503"}', values: '0x3 6+6x2 18x20'}
+      - {series: 'loki_request_duration_seconds_count{pod="c", route="ready", status_code="503"}', values: '0x6 6+6x2 18x20'}
     promql_expr_test:
-      - expr: count(count by (alertname) (ALERTS{alertstate="firing", alertname!~".*(Stuck|Uploaded)"}))
-        eval_time: 30m
-        exp_samples: [{labels: '{}', value: 20}]
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(Stuck|Uploaded)"})
-        eval_time: 65m
-        exp_samples: [{labels: '{alertname="LogstoreIndexNotUploaded"}', value: 1}]
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*Stuck"})
-        eval_time: 240m
-        exp_samples:
-          - {labels: '{alertname="LogstoreCompactionStuck"}', value: 1}
-          - {labels: '{alertname="LogstoreRetentionStuck"}', value: 1}
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[20m])', eval_time: 20m}
   # A cluster in good health has no alert, right after a start and later.
   - interval: 1m
     input_series:
@@ -113,5 +85,10 @@ tests:
       - {series: 'logstore_compactor_lag_seconds{pod="a", work="skip_indexes"}', values: '4000x300'}
       - {series: 'logstore_tls_certificate_expiry_timestamp_seconds{pod="a", of="http"}', values: '9000000x300'}
       - {series: 'logstore_auth_last_reload_successful{pod="a"}', values: '1x300'}
+      - {series: 'process_open_fds{job="logs", pod="a"}', values: '100x300'}
+      - {series: 'process_max_fds{job="logs", pod="a"}', values: '1024x300'}
+      # Other programs export these metrics, too.
+      - {series: 'process_open_fds{job="other"}', values: '1000x300'}
+      - {series: 'process_max_fds{job="other"}', values: '1024x300'}
     promql_expr_test:
       - {expr: 'sum_over_time(count(ALERTS)[5h:1m])', eval_time: 299m}

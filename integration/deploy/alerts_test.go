@@ -32,7 +32,7 @@ func hastyAlerts(t *testing.T) (rules string, names []string) {
 		names = append(names, string(m[1]))
 	}
 	rules = regexp.MustCompile(`(?m)^ +for: .*\n`).ReplaceAllString(string(text), "")
-	return strings.NewReplacer("> 3600", "> 4", "[1h]) > 8", "[3s]) > 8", "[3h]", "[5s]").Replace(rules), names
+	return strings.NewReplacer("> 3600", "> 4", "[5m]) > 8", "[3s]) > 8", "[3h]", "[5s]").Replace(rules), names
 }
 
 // causes repeats faults while a test waits for the alerts that they cause.
@@ -100,6 +100,7 @@ func TestAlertsFire(t *testing.T) {
 	for i, p := range c.Members[:3] {
 		directory := filepath.Join(p.Dir, "rules", "fake")
 		require.NoError(t, os.MkdirAll(directory, 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(directory, "broken.yaml"), []byte("groups: [{"), 0o600))
 		require.NoError(t, os.WriteFile(filepath.Join(directory, "same.yaml"), []byte(rulesThatFail), 0o600))
 		require.NoError(t, os.WriteFile(filepath.Join(directory, fmt.Sprint("own", i, ".yaml")), []byte(strings.ReplaceAll(rulesThatFail, "name: g", fmt.Sprint("name: own", i))), 0o600))
 	}
@@ -138,7 +139,7 @@ func TestAlertsFire(t *testing.T) {
 		}
 	})
 	x.until("LogstoreLinesDiscarded", "LogstoreRulesFailing", "LogstoreRulesNotShared", "LogstoreAlertsUndelivered", "LogstoreSplitByLabel",
-		"LogstoreCertificateExpires", "LogstoreFileNotReloaded", "LogstoreLogsAboutToExpire", "LogstoreRetentionConflict")
+		"LogstoreCertificateExpires", "LogstoreFileNotReloaded", "LogstoreLogsAboutToExpire", "LogstoreRetentionConflict", "LogstoreRulesNotLoaded")
 
 	// Damage in the bucket, and a cache that hangs.
 	require.Eventually(t, func() bool {
@@ -167,8 +168,9 @@ func TestAlertsFire(t *testing.T) {
 	c.Members[1].Kill()
 	c.Members[2].Kill()
 	x.until("LogstoreMemberUnhealthy", "LogstoreMemberDown", "LogstoreDegradedWrites", "LogstoreIncompleteReads")
-	// Only a bug in the store causes a panic, and the compactor is behind only after an hour.
-	uncaused := []string{"LogstorePanic", "LogstoreCompactorBehind"}
+	// Only a bug in the store causes a panic, and the compactor is behind only after an hour. The limit of
+	// open files is the machine's, often a million.
+	uncaused := []string{"LogstorePanic", "LogstoreCompactorBehind", "LogstoreTooManyOpenFiles"}
 	if fillDisk(t, sick) {
 		x.until("LogstoreDiskNearlyFull", "LogstoreDiskFull", "LogstoreRequestErrors")
 	} else {

@@ -1,4 +1,8 @@
 # Alert rules for Prometheus. Each says what a person has to do.
+#
+# One event keeps rate(...[5m]) above zero for five minutes. So `for` is longer than the window, and the difference is
+# how long a fault may last unreported. Only rules that must report a single event, or a state that does not pass by
+# itself, have no `for`.
 groups:
   - name: logstore
     rules:
@@ -20,7 +24,7 @@ groups:
           description: The process is down, hung or unreachable. Check its log. If the member was removed permanently, remove it from Prometheus' targets.
       - alert: LogstoreDegradedWrites
         expr: sum by (namespace) (rate(logstore_distributor_degraded_writes_total[5m])) > 0
-        for: 5m
+        for: 10m
         labels: {severity: critical}
         annotations:
           summary: Streams are stored with fewer copies than configured
@@ -28,15 +32,16 @@ groups:
             Too few members are healthy for the replication factor. If a disk fails now, its unflushed lines may be lost. Bring members back.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
       - alert: LogstoreIncompleteReads
         expr: sum by (namespace) (rate(logstore_querier_incomplete_reads_total[5m])) > 0
-        for: 2m
+        for: 8m
         labels: {severity: critical}
         annotations:
           summary: Query results may be missing lines from unresponsive members
           description: >-
             More members are down than there are spare replicas, or a member is unresponsive or rejects calls. The lines reappear when it recovers.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
+      # The gauge remembers one message for ten minutes.
       - alert: LogstoreSplitByLabel
         expr: max by (namespace) (logstore_ring_foreign_cluster_labels) > 0
-        for: 5m
+        for: 13m
         labels: {severity: critical}
         annotations:
           summary: Received gossip with a different cluster label
@@ -55,14 +60,30 @@ groups:
         annotations:
           summary: The ingester's memory is {{ $value | humanizePercentage }} full
           description: Over the limit pushes are refused with 503 and clients wait. Add memory or members, or find out why flushes are slow.
+      # It does not wait, because shippers retry only for some minutes.
       - alert: LogstoreDiskFull
         expr: increase(loki_ingester_wal_disk_full_failures_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: The disk of the write-ahead log is full
           description: This member refuses pushes; the others accept them. Queries still work. Free space or enlarge the volume.
+      # A process with no descriptor left cannot read its own limit, so the series ends.
+      - alert: LogstoreTooManyOpenFiles
+        expr: >-
+          (process_open_fds / process_max_fds > 0.8 or max_over_time(process_max_fds[1d]) unless process_max_fds)
+          and on (namespace, job, instance) logstore_ring_member_up
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.pod $labels.instance }} is running out of file descriptors"
+          description: At the limit it accepts no connections and opens no files. Find the client that holds the connections, or raise the limit.
+      # Readiness is judged for each member, because some member is not ready throughout a rolling restart.
       - alert: LogstoreRequestErrors
-        expr: sum by (namespace, route) (rate(loki_request_duration_seconds_count{status_code=~"5.."}[5m])) / sum by (namespace, route) (rate(loki_request_duration_seconds_count[5m])) > 0.05
+        expr: >-
+          sum by (namespace, route) (rate(loki_request_duration_seconds_count{route!="ready", status_code=~"5.."}[5m]))
+          / sum by (namespace, route) (rate(loki_request_duration_seconds_count[5m])) > 0.05
+          or sum by (namespace, route, pod, instance) (rate(loki_request_duration_seconds_count{route="ready", status_code=~"5.."}[5m]))
+          / sum by (namespace, route, pod, instance) (rate(loki_request_duration_seconds_count[5m])) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -84,14 +105,17 @@ groups:
         annotations:
           summary: "{{ $value }} object(s) in the bucket are damaged and were quarantined"
           description: The store keeps working. /compactor/status lists the objects. Rebuild index files with logstore rebuild-index -write -replace; other objects can be removed after inspection.
+      # The gauge keeps its value until the next compaction, by default for ten minutes.
       - alert: LogstoreClockOff
         expr: abs(logstore_compactor_clock_skew_seconds) > 300
+        for: 15m
         labels: {severity: critical}
         annotations:
           summary: The clocks of a member and of the object store disagree
           description: Nothing is compacted, deleted or expired until they agree. Check the machine's time synchronization (NTP).
       - alert: LogstoreIndexNotUploaded
-        expr: min_over_time(logstore_index_files_not_uploaded[1h]) > 8
+        expr: min_over_time(logstore_index_files_not_uploaded[5m]) > 8
+        for: 55m
         labels: {severity: warning}
         annotations:
           summary: Index files have not been uploaded for an hour
@@ -126,7 +150,7 @@ groups:
           description: Queries become slower, and with work=index retention and delete requests wait. The log of the member where loki_compactor_running is 1 has the error or the limit.
       - alert: LogstoreRetentionStuck
         expr: >-
-          sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[3h])) > 0
+          sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[20m])) > 0
           unless sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="success"}[3h])) > 0
         for: 30m
         labels: {severity: warning}
@@ -155,6 +179,13 @@ groups:
         annotations:
           summary: Rules of {{ $labels.rule_group }} of the tenant {{ $labels.user }} fail
           description: New alerts of these rules may not fire, and firing ones do not resolve. /ui/#/rules shows the error.
+      - alert: LogstoreRulesNotLoaded
+        expr: max by (namespace, pod, instance) (logstore_ruler_bad_rules) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.pod $labels.instance }} cannot read or parse rules"
+          description: These rules are not evaluated, or only in an earlier version, so alerts about logs may not fire. The log and /ui/#/alerts show the error.
       - alert: LogstoreRulesNotShared
         expr: max by (namespace) (logstore_ruler_divergent_tenants) > 0
         for: 5m
@@ -164,13 +195,14 @@ groups:
           description: Some rule groups are not evaluated. Keep the rules where all members read them (ruler.storage).
       - alert: LogstoreAlertsUndelivered
         expr: >-
-          sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[10m])) > 0
-          or sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_errors_total[10m])) > 0
-        for: 5m
+          sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[5m])) > 0
+          or sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_errors_total[5m])) > 0
+          or min by (namespace, pod, instance, user) (loki_prometheus_notifications_alertmanagers_discovered) == 0
+        for: 8m
         labels: {severity: critical}
         annotations:
           summary: An Alertmanager is not accepting alerts from {{ or $labels.pod $labels.instance }}
-          description: Alerts about logs may reach nobody. The log names the Alertmanager and its answer.
+          description: Alerts about logs may reach nobody. The log names the Alertmanager and its answer, or the name that does not resolve.
       - alert: LogstoreCertificateExpires
         expr: min by (namespace, pod, instance, of) (logstore_tls_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
         labels: {severity: warning}
@@ -178,12 +210,16 @@ groups:
           summary: The {{ $labels.of }} certificate of {{ or $labels.pod $labels.instance }} expires in {{ $value | humanizeDuration }}
           description: Replace the certificate files. They are reloaded automatically.
       - alert: LogstoreFileNotReloaded
-        expr: min by (namespace, pod, instance) (logstore_auth_last_reload_successful) == 0 or min by (namespace, pod, instance) (logstore_tls_last_reload_successful) == 0 or min by (namespace, pod, instance) (logstore_ingest_rules_last_reload_successful) == 0
+        expr: >-
+          min by (namespace, pod, instance) (logstore_auth_last_reload_successful) == 0
+          or min by (namespace, pod, instance) (logstore_tls_last_reload_successful) == 0
+          or min by (namespace, pod, instance) (logstore_ingest_rules_last_reload_successful) == 0
+          or min by (namespace, pod, instance) (loki_runtime_config_last_reload_successful) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The users' file, the ingest rules or the certificates of {{ or $labels.pod $labels.instance }} cannot be read
-          description: The last good ones stay in force. The log says what is wrong.
+          summary: The users' file, the overrides, the ingest rules or the certificates of {{ or $labels.pod $labels.instance }} cannot be read
+          description: The last good ones stay in force, but the member would not start again. The log says what is wrong.
       - alert: LogstoreLinesDiscarded
         expr: sum by (namespace, tenant, reason) (rate(loki_discarded_samples_total[5m])) > 0
         for: 15m
