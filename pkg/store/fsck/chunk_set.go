@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/prometheus/model/labels"
@@ -28,6 +27,8 @@ type ChunkSet struct {
 	Deletions Deletions
 	// Cutoff, if set, returns the time in milliseconds before which the lines of a chunk do not count either.
 	Cutoff func(schema.ChunkName, labels.Labels) int64
+	// Days, if set, are the only days whose lines count.
+	Days *Days
 }
 
 // NewChunkSet returns a set of chunks in any order. It takes ownership of the slice.
@@ -124,7 +125,9 @@ func (s ChunkSet) Read(ctx context.Context, name schema.ChunkName, filters []*de
 	defer it.Close()
 	matches := func(m *deletes.Matcher) bool { return m != nil && m.Match(it.Timestamp(), it.Line(), it.Metadata()) }
 	for it.Next() {
-		if it.Timestamp()/int64(time.Millisecond) < cutoff || matches(ignored) {
+		at := millis(it.Timestamp())
+		isOfOtherDay := s.Days != nil && !s.Days.Contains(schema.Day(at))
+		if at < cutoff || isOfOtherDay || matches(ignored) {
 			continue
 		}
 		var filter *deletes.Filter

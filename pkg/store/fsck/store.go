@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/format/snapshot"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/home"
+	"logstore/pkg/retention"
 )
 
 // The kinds of state.
@@ -31,6 +32,9 @@ type Store struct {
 	Requests *deletes.Store
 	// DeletesEnabled is set if the store carries out delete requests.
 	DeletesEnabled bool
+	// Retention returns the store's policies, at least one, and the end of the days in directories that size bounds
+	// have removed, in milliseconds.
+	Retention func(context.Context) (policies []retention.Policy, sizeHorizon int64, err error)
 }
 
 // Home returns the home of a kind of state, or nil.
