@@ -29,7 +29,8 @@ the runtime file, the users file or rule files. Skip indexes are left out, too: 
 
 The command only reads the store's bucket. The store may be running or stopped, and may be Loki. With -addr, all members
 first flush the lines that they have in memory. That needs the admin scope, and the address of each member in the ring
-must be reachable.
+must be reachable. Without a flush, the output counts the chunks that the index lacks, and so the snapshot, as after a
+crash.
 
 Snapshots share their chunks, so a run copies only the new ones. A snapshot is valid only once it is complete. The
 oldest snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last
@@ -124,7 +125,7 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 	result, err := c.backUp(ctx, o, from, place)
 	result.Failures = append(failures, result.Failures...)
 	if err == nil {
-		result.LeftOut = c.leftOut(ctx, from)
+		result.LeftOut = c.leftOut(ctx, from, result.LeftBehind)
 		return result.write(o, c.json)
 	}
 
@@ -187,7 +188,7 @@ func configuredRetention(cfg *config.Config) retention.Policy {
 }
 
 // leftOut names what an operator has to save in another way.
-func (c *backupCommand) leftOut(ctx context.Context, from *opened) []string {
+func (c *backupCommand) leftOut(ctx context.Context, from *opened, unindexed leftBehind) []string {
 	left := []string{"the configuration, the runtime file and the users file"}
 	if files, err := ruleFiles(ctx, from); err != nil {
 		left = append(left, "rule files")
@@ -196,6 +197,10 @@ func (c *backupCommand) leftOut(ctx context.Context, from *opened) []string {
 	}
 	if !c.cfg.Flushed {
 		left = append(left, "unflushed lines (-addr flushes all members first)")
+	}
+	if len(unindexed) > 0 {
+		left = append(left, unindexed.String()+". If the store has crashed, start it and back up again. If they "+
+			"remain, run logstore check")
 	}
 	return append(left, "skip indexes, which a restored store builds again")
 }

@@ -46,7 +46,7 @@ lists on the disk of its compactor. Chunks that Loki has marked but not yet dele
 			t.flags(set)
 			t.dayFlags(set)
 			set.BoolVar(&quick, "quick", false, "compare only chunk names, without reading the chunks")
-			set.DurationVar(&grace, "grace", 30*time.Minute, "do not report unindexed chunks younger than this `age`")
+			set.DurationVar(&grace, "grace", fsck.UploadGrace, "do not report unindexed chunks younger than this `age`")
 		},
 		Run: func(ctx context.Context, o *cli.IO, _ []string) error {
 			b, err := t.open(o)

@@ -58,7 +58,7 @@ func (b *bench) compactor(o *opened) (*compactor.Compactor, *deletes.Store) {
 	requests, err := deletes.New(dc, deletes.Deps{Bucket: o.Index[0], Limits: overrides})
 	require.NoError(b.t, err)
 	cfg := compactor.DefaultConfig
-	cfg.Directory, cfg.RetentionEnabled, cfg.MergeAfter = b.t.TempDir(), true, 0
+	cfg.Directory, cfg.RetentionEnabled, cfg.MergeAfter = b.t.TempDir(), true, b.mergeAfter
 	cfg.Grace, cfg.Staleness, cfg.DeleteDelay = 0, 0, time.Hour
 	c, err := compactor.New(cfg, compactor.Deps{
 		Periods: o.Periods, Bucket: index, Chunks: chunks, Limits: overrides, Deletes: requests, Logger: slog.New(slog.DiscardHandler),

@@ -32,10 +32,15 @@ Without -write it is a dry run, which prints the plan for each day. -verify then
 and tenant by reading everything back through both indexes; with -verify and without -write it compares the existing
 data. A day whose lines are equal passes, even if a compactor has merged its chunks on one side.
 
+-verify also lists the chunk objects of the old store. Each one must be copied or marked for deletion, or have only
+lines that are copied, deleted or expired. If the old store is running on this machine, the run is a trial, and chunks
+younger than 30 minutes are reported as too new to judge. Lines that are only in a write-ahead log are not covered. The
+output names the log at ingester.wal.dir if it has such lines.
+
 The exit code is 3 in these cases:
 
   - A chunk cannot be read.
-  - The -verify step finds a difference, or no chunks in the old store.
+  - The -verify step finds a difference, a chunk that is left behind, or no chunks in the old store.
   - A pending delete request that exists only in the new store would delete copied lines.
   - A snapshot's lines are copied without the pending delete request that hides them, and nothing shows that the
     request was cancelled.
@@ -73,7 +78,7 @@ func (c *migrateCommand) register(set *flag.FlagSet) {
 	set.StringVar(&c.toFile, "to.config.file", "", "configuration `file` of the destination")
 	set.BoolVar(&c.cfg.Write, "write", false, "copy the chunks and upload the index; without this flag, do a dry run")
 	set.BoolVar(&c.cfg.Verify, "verify", false,
-		"afterwards, compare the chunk and entry counts of each day in both stores")
+		"afterwards, compare each day in both stores, and account for every chunk of the old one")
 	set.BoolVar(&c.cfg.KeepMatching, "keep-matching", false,
 		"keep the destination's lines that match a processed delete request of the source, if it is unclear whether "+
 			"an earlier run copied them")
@@ -109,6 +114,11 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	defer to.Close()
 	to.buckets.OnlyExisting = !c.cfg.Write
 	c.cfg.Days, c.cfg.Parallel, c.cfg.DeleteDelay = from.days, c.parallel, to.cfg.Compactor.RetentionDeleteDelay
+	var wal string
+	if c.cfg.Verify {
+		// The log is read first, so that a line that is flushed meanwhile is in the later listing of the chunks.
+		wal = from.unflushedWAL(ctx)
+	}
 
 	deps := migrate.Deps{Reporter: reporter{o}}
 	if deps.From, err = from.store(); err != nil {
@@ -117,6 +127,7 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	if deps.To, err = to.store(); err != nil {
 		return err
 	}
+	c.cfg.SourceRuns = c.cfg.Verify && from.isRunning()
 	result, err := migrate.Run(ctx, c.cfg, deps)
 	if err != nil {
 		return advise(err)
@@ -131,7 +142,9 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 			"some minutes, even after a restart: query them there before you remove the old store")
 	}
 	noteRuleFiles(ctx, o, from, to)
-	err = migrated(result, c.cfg).write(o, c.json)
+	out := migrated(result, c.cfg)
+	out.WAL = wal
+	err = out.write(o, c.json)
 	if result.EmptyIndex == "" {
 		return err
 	}

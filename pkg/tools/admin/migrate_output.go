@@ -19,8 +19,10 @@ func migrated(r *migrate.Result, cfg migrate.Config) *rebuilt {
 		Withdrawn:   r.Withdrawn,
 		State:       map[string]int{},
 		Plan:        &r.Plan,
-		Verified:    cfg.Verify && r.EmptyIndex == "",
+		Verified:    cfg.Verify && r.EmptyIndex == "" && len(r.LeftBehind) == 0,
 		Differences: r.Differences,
+		LeftBehind:  r.LeftBehind,
+		Trial:       r.IsTrial,
 	}
 	for _, s := range r.Plan.State {
 		switch {
@@ -32,6 +34,16 @@ func migrated(r *migrate.Result, cfg migrate.Config) *rebuilt {
 		}
 	}
 	return out
+}
+
+// unaccounted returns the number of chunks that fail a verification, because they are left behind. Unless the source is
+// known to run, a new chunk may be the last one before a crash.
+func (r *rebuilt) unaccounted() int {
+	chunks, tooNew := r.LeftBehind.count()
+	if r.Trial {
+		return chunks - tooNew
+	}
+	return chunks
 }
 
 // plan adds the decisions of a migration. Only a dry run shows those about each day.

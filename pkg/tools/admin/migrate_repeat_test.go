@@ -35,24 +35,31 @@ func newSmallStore(t *testing.T, indexStore string) smallStore {
 	return smallStore{b}
 }
 
+var smallStoreStream = labels.FromStrings("app", "api")
+
 // flush stores a chunk as an ingester does.
 func (s smallStore) flush(lines ...string) {
-	stream := labels.FromStrings("app", "api")
+	o, ctx := s.open(), s.t.Context()
+	name := s.put(o, lines...)
+	require.NoError(s.t, o.WithIndex(ctx, "ingester", func(ix fsck.Index) error {
+		return ix.Put(ctx, []schema.IndexEntry{{Ref: name.ChunkRef, Labels: smallStoreStream}})
+	}))
+}
+
+// put stores the object of a chunk.
+func (s smallStore) put(o *opened, lines ...string) schema.ChunkName {
 	b := chunk.NewBuilder(chunk.Version4)
 	for _, line := range lines {
 		at := smallStoreStart.Add(time.Duration(line[0]-'0') * time.Second)
 		require.NoError(s.t, b.Append(at.UnixNano(), []byte(line), nil))
 	}
 	c := b.Chunk()
-	c.Tenant, c.Labels, c.Fingerprint = "acme", stream, schema.Fingerprint(stream)
+	c.Tenant, c.Labels, c.Fingerprint = "acme", smallStoreStream, schema.Fingerprint(smallStoreStream)
 	object, ref, err := chunk.Marshal(c, chunk.Options{Encoding: compress.Snappy})
 	require.NoError(s.t, err)
-	o, ctx := s.open(), s.t.Context()
 	name := o.NameOf(ref)
-	require.NoError(s.t, o.StoreOf(name).Bucket.Put(ctx, o.StoreOf(name).ChunkKey(name), object))
-	require.NoError(s.t, o.WithIndex(ctx, "ingester", func(ix fsck.Index) error {
-		return ix.Put(ctx, []schema.IndexEntry{{Ref: ref, Labels: stream}})
-	}))
+	require.NoError(s.t, o.StoreOf(name).Bucket.Put(s.t.Context(), o.StoreOf(name).ChunkKey(name), object))
+	return name
 }
 
 // request creates a request to delete the lines with "ann".
@@ -99,6 +106,10 @@ func (s smallStore) sweep() {
 // requireLines compares the lines of all indexed chunks. A line that is in two chunks counts twice.
 func (s smallStore) requireLines(want ...string) {
 	s.t.Helper()
+	require.ElementsMatch(s.t, want, s.indexedLines())
+}
+
+func (s smallStore) indexedLines() []string {
 	o := s.open()
 	chunks, err := o.Indexed(s.t.Context(), fsck.AllDays, func(int64, int64) {})
 	require.NoError(s.t, err)
@@ -112,7 +123,7 @@ func (s smallStore) requireLines(want ...string) {
 		}
 		it.Close()
 	}
-	require.ElementsMatch(s.t, want, lines)
+	return lines
 }
 
 // migrateTo runs migrate, and returns all of its output.

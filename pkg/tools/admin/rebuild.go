@@ -81,9 +81,13 @@ type rebuilt struct {
 	State map[string]int `json:"state,omitempty"`
 	// Plan has the decisions of migrate.
 	Plan *migrate.Plan `json:"plan,omitempty"`
-	// Verified and Differences are set by migrate -verify.
+	// The other fields are set by migrate -verify.
 	Verified    bool              `json:"verified,omitempty"`
 	Differences []fsck.Difference `json:"differences,omitempty"`
+	LeftBehind  leftBehind        `json:"left_behind,omitempty"`
+	// Trial is set if the source is running. WAL describes its write-ahead log, if that may have unflushed lines.
+	Trial bool   `json:"trial,omitempty"`
+	WAL   string `json:"unflushed_wal,omitempty"`
 }
 
 // dayCount has the numbers of indexed chunks and entries of a tenant's day.
@@ -191,6 +195,7 @@ func (r *rebuilt) write(o *cli.IO, asJSON bool) error {
 		r.Days = append(r.Days, dayCount{fsck.Date(k.Day), k.Tenant, r.Counts[k]})
 	}
 	err := cli.Findings(o.Result(asJSON, r, r.writeText), len(r.Differences), "%s with differences", plural(int64(len(r.Differences)), "day"))
+	err = cli.Findings(err, r.unaccounted(), "keep the old store: it has %s", r.LeftBehind)
 	if r.Plan != nil && r.Written {
 		err = findingsOf(err, r.Plan)
 	}
@@ -247,6 +252,13 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	}
 	if r.Plan != nil {
 		out.plan(r.Plan, r.Written)
+	}
+	out.leftBehind(r.LeftBehind, r.Trial)
+	if r.WAL != "" {
+		fmt.Fprintln(&out, r.WAL)
+	}
+	if r.Verified || len(r.LeftBehind) > 0 {
+		out.WriteString("not covered: lines that are only in a write-ahead log\n")
 	}
 	if r.Verified && len(r.Differences) == 0 {
 		out.WriteString("verified: all days have the same chunks and entries on both sides")

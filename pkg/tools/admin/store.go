@@ -6,9 +6,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/pkg/compactor"
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
+	"logstore/pkg/retention"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
 )
@@ -46,7 +48,20 @@ func (b *opened) store() (*fsck.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &fsck.Store{Bucket: b.Bucket, Homes: state.Homes(), Requests: requests, DeletesEnabled: b.cfg.Compactor.RetentionEnabled}, nil
+	out := &fsck.Store{
+		Bucket:         b.Bucket,
+		Homes:          state.Homes(),
+		Requests:       requests,
+		DeletesEnabled: b.cfg.Compactor.RetentionEnabled,
+	}
+	out.Retention = func(ctx context.Context) ([]retention.Policy, int64, error) {
+		expired, err := compactor.ReadExpired(ctx, out.Home(fsck.RetentionKind), b.Index)
+		if len(expired.Policies) == 0 { // A bucket of Loki has no record of its retention.
+			expired.Policies = []retention.Policy{configuredRetention(b.cfg)}
+		}
+		return expired.Policies, expired.SizeHorizon, err
+	}
+	return out, nil
 }
 
 // knowDeletes sets b.Deleted to the processed delete requests of the bucket. If they cannot be read, the command

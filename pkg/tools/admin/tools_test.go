@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -25,6 +26,8 @@ type bench struct {
 	t      *testing.T
 	c      *lokibuckets.Case
 	config string
+	// mergeAfter is that of the compactor. Zero merges no chunks.
+	mergeAfter time.Duration
 }
 
 func newBench(t *testing.T, name string) *bench {

@@ -50,6 +50,9 @@ type Result struct {
 	RemovedChunks    int      `json:"removed_chunks"`
 	// GivenUp are the lost days that Config.AcceptLoss has given up.
 	GivenUp []snapshot.LostDay `json:"given_up_days,omitempty"`
+	// LeftBehind are the store's chunks that its index lacks, and so the snapshot. A flush uploads the index, so a run
+	// with Config.Flushed does not look for them.
+	LeftBehind []fsck.LeftBehind `json:"left_behind,omitempty"`
 	// Failures are the errors that have not prevented the snapshot.
 	Failures []string `json:"failures,omitempty"`
 }
@@ -158,6 +161,11 @@ func (r *run) backUp(ctx context.Context) error {
 	}
 	for _, key := range notes {
 		_ = r.remove(ctx, key) // A note that stays costs the next run some reads.
+	}
+	if !r.Flushed {
+		if r.result.LeftBehind, err = r.leftBehind(ctx); err != nil {
+			r.Notef("cannot tell whether the store has chunks that its index lacks, as after a crash: %v", err)
+		}
 	}
 	if err := r.rotate(ctx); err != nil {
 		r.result.Failures = append(r.result.Failures, "cannot remove old snapshots and chunks: "+err.Error())

@@ -15,6 +15,8 @@
 //   - If either is in doubt for a line that matches, the run fails.
 //   - A chunk of an earlier run also leaves the index if the source has all of its lines in other chunks.
 //
+// A verification does not trust the index that the copy has used. It also lists the source's objects (fsck.Audit).
+//
 // The requests are copied last and unchanged, so an interrupted run leaves no request that reads processed too early.
 // FORMAT.md describes what the destination remembers of its sources.
 package migrate

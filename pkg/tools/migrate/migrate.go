@@ -27,9 +27,11 @@ type Config struct {
 	Parallel int
 	// Write is set to write. Otherwise the run reads and decides all the same.
 	Write bool
-	// Verify reads the destination back at the end.
-	Verify  bool
-	Deleted Choice
+	// Verify reads the destination back at the end, and accounts for each chunk object of the source.
+	Verify bool
+	// SourceRuns is set if a store is known to run in the place of the source.
+	SourceRuns bool
+	Deleted    Choice
 	// KeepMatching keeps the destination's lines of unknown origin that a request of the source matches.
 	KeepMatching bool
 	// TakeState copies the state of a snapshot into any store, and lets the source's items win conflicts.
@@ -120,8 +122,11 @@ type Result struct {
 	PendingRequests int
 	// EmptyIndex says where the run has looked for the source's index, if it has found no chunk there.
 	EmptyIndex string
-	// Differences is set by Config.Verify.
+	// Differences and LeftBehind are set by Config.Verify.
 	Differences []fsck.Difference
+	LeftBehind  []fsck.LeftBehind
+	// IsTrial is set by Config.Verify if the source runs, and so is going to index its newest chunks.
+	IsTrial bool
 }
 
 // Run plans a migration and applies the plan.
@@ -136,8 +141,7 @@ func Run(ctx context.Context, cfg Config, deps Deps) (*Result, error) {
 	r.chunks.describe(&r.result.Plan)
 	r.result.Withdrawn = len(r.chunks.stale)
 	if cfg.Verify {
-		var err error
-		if r.result.Differences, err = r.verify(ctx); err != nil {
+		if err := r.verify(ctx); err != nil {
 			return nil, fmt.Errorf("cannot verify: %w", err)
 		}
 	}

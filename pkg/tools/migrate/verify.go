@@ -8,21 +8,59 @@ import (
 	"logstore/pkg/store/fsck"
 )
 
-// verify reads the destination back, and returns the days on which it differs from the source. A day with other counts
-// is no difference if both sides have the same lines in other chunks.
-func (r *run) verify(ctx context.Context) ([]fsck.Difference, error) {
+// verify reads the destination back, and compares it with the source's index and with the source's objects.
+func (r *run) verify(ctx context.Context) error {
 	progress, end := r.Begin("verifying")
 	defer end()
 	chunks, err := r.To.Indexed(ctx, r.Days, progress)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	chunks = slices.DeleteFunc(chunks, func(name schema.ChunkName) bool { return !r.isSelected(name) })
 	reader := fsck.Copy{From: r.To.Bucket, Parallel: r.Parallel, Progress: progress}
 	found, err := reader.Run(ctx, chunks)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	there := fsck.ChunkSet{Bucket: r.To.Bucket, Chunks: chunks}
+	if r.result.Differences, err = r.differences(ctx, there, found); err != nil {
+		return err
+	}
+	// Both configurations may have the same directories. If the new store runs in them after a crash of the old one, it
+	// uploads the index rows that the old one has left, and so names chunks that it cannot read.
+	r.result.IsTrial = r.SourceRuns && len(found.Skipped) == 0
+	r.result.LeftBehind, err = r.leftBehind(ctx, there, found.Skipped)
+	return err
+}
+
+// leftBehind returns the source's objects with lines that neither index has. The lines of the source's index need no
+// second look: each one is in the destination, is left out on purpose, or makes a difference. The destination's index
+// explains the chunks that the new store has written to a bucket which it shares with the source.
+func (r *run) leftBehind(ctx context.Context, there fsck.ChunkSet, unread []fsck.Skipped) ([]fsck.LeftBehind, error) {
+	isUnread := map[string]bool{}
+	for _, s := range unread {
+		isUnread[s.Key] = true
+	}
+	source := fsck.ChunkSet{Bucket: r.From.Bucket, Chunks: r.chunks.source.Chunks}
+	audit := fsck.Audit{
+		From:     r.From,
+		Days:     r.Days,
+		Parallel: r.Parallel,
+		IsSettled: func(name schema.ChunkName) bool {
+			if _, isIndexed := source.Find(name.ChunkRef); isIndexed || !r.isSelected(name) {
+				return true
+			}
+			i, isThere := there.Find(name.ChunkRef)
+			return isThere && !isUnread[there.Chunks[i].Key()]
+		},
+		Copies: func(fsck.ChunkSet) []fsck.ChunkSet { return []fsck.ChunkSet{source, there} },
+	}
+	return audit.Run(ctx)
+}
+
+// differences returns the days on which the indexes of both sides differ. A day with other counts is no difference if
+// both sides have the same lines in other chunks.
+func (r *run) differences(ctx context.Context, there fsck.ChunkSet, found *fsck.Indexed) ([]fsck.Difference, error) {
 	differences := fsck.Compare(r.result.Indexed.Counts, found.Counts)
 	if len(differences) == 0 || len(r.result.Indexed.Skipped)+len(found.Skipped) > 0 {
 		return differences, nil // Equal keys do not mean equal lines if a chunk cannot be read.
@@ -36,11 +74,11 @@ func (r *run) verify(ctx context.Context) ([]fsck.Difference, error) {
 		}
 		return nil
 	}
-	source, there := r.chunks.source, fsck.ChunkSet{Bucket: r.To.Bucket, Chunks: chunks}
+	source := r.chunks.source
 	if err := source.Without(there).Subtract(ctx, there, nil, r.Parallel, note); err != nil {
 		return nil, err
 	}
-	err = there.Without(source).Subtract(ctx, source, nil, r.Parallel, note)
+	err := there.Without(source).Subtract(ctx, source, nil, r.Parallel, note)
 	return slices.DeleteFunc(differences, func(d fsck.Difference) bool {
 		return !unequal[fsck.TenantDay{Tenant: d.Tenant, Day: d.Day}]
 	}), err
