@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 )
 
@@ -78,6 +79,7 @@ func TestFailureOfSettings(t *testing.T) {
 	cfg.URLs = nil
 	tenants.Send("t", named("A"))
 	require.Nil(t, tenants.Failure("t"))
+	require.InDelta(t, 1, testutil.ToFloat64(tenants.metrics.dropped), 0)
 }
 
 func TestOtherAlertsDoNotHideALoss(t *testing.T) {

@@ -55,6 +55,12 @@ func (n *Tenants) Run(ctx context.Context) error {
 func (n *Tenants) Send(tenant string, alerts []Alert) {
 	if to := n.notifier(tenant); to != nil {
 		to.Send(alerts)
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if _, unusable := n.unusable[tenant]; unusable {
+		n.metrics.dropped.WithLabelValues(tenant).Add(float64(len(alerts)))
 	}
 }
 
