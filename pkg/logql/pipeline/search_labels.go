@@ -52,8 +52,10 @@ func labelsSearchedBy(st syntax.Stage) (n needs) {
 		n = n.with(logline.DurationUnitLabel)
 	}
 	if d.Field {
-		n = n.with(logline.DurationFieldLabel, cmp.Or(d.FieldLabel, logline.DurationFieldLabel))
-		n.all = d.FieldLabel == ""
+		n = n.with(logline.DurationFieldLabel)
+		if n.all = d.ConstantField == ""; !n.all {
+			n = n.with(string(logline.AppendName(nil, raw(d.ConstantField))))
+		}
 	}
 	return n
 }
@@ -90,27 +92,29 @@ func (e *entryReader) matchesLabels(t *term) truth {
 
 var durationName = searchexpr.NameOf(logline.Duration.String())
 
-// statingLabel returns the value that a stage has given to a label, if a stage names that label.
-func (e *entryReader) statingLabel(isNamed bool, label string) string {
-	if !isNamed {
-		return ""
-	}
+// parsedLabel returns the value that a stage has given to a label, or "".
+func (e *entryReader) parsedLabel(label string) string {
 	if sl := e.s.byName[label]; sl != nil && sl.seq == e.s.seq && sl.cat == catParsed {
 		return sl.val
 	}
 	return ""
 }
 
+// stagedStatement returns what the stages state about the duration.
+func (e *entryReader) stagedStatement() (s logline.Statement) {
+	if e.durations.Unit {
+		s.Add(logline.DurationUnitLabel, cmp.Or(e.durations.ConstantUnit, e.parsedLabel(logline.DurationUnitLabel)))
+	}
+	if e.durations.Field {
+		s.Add(logline.DurationFieldLabel, cmp.Or(e.durations.ConstantField, e.parsedLabel(logline.DurationFieldLabel)))
+	}
+	return s
+}
+
 // statement returns what the stages state about the duration, or else what the entry states.
 func (e *entryReader) statement() logline.Statement {
-	s := logline.StatementOf(e.s.stream, e.s.meta)
-	if !e.durations.States() {
-		return s
-	}
-	var staged logline.Statement
-	staged.Add(logline.DurationUnitLabel, e.statingLabel(e.durations.Unit, logline.DurationUnitLabel))
-	staged.Add(logline.DurationFieldLabel, e.statingLabel(e.durations.Field, logline.DurationFieldLabel))
-	return logline.Statement{Unit: cmp.Or(staged.Unit, s.Unit), Field: cmp.Or(staged.Field, s.Field)}
+	staged, stored := e.stagedStatement(), logline.StatementOf(e.s.stream, e.s.meta)
+	return logline.Statement{Unit: cmp.Or(staged.Unit, stored.Unit), Field: cmp.Or(staged.Field, stored.Field)}
 }
 
 // durationLabel returns the label duration that a stage has set, or "". A parser's copy of the field does not count
@@ -126,10 +130,10 @@ func (e *entryReader) durationLabel(s logline.Statement) string {
 // its number, it keeps its unit.
 func (e *entryReader) stageDuration(stored logline.Latency, s logline.Statement) logline.Latency {
 	name, value := durationName.Label, e.durationLabel(s)
-	if value == "" && e.statingLabel(e.durations.Field, logline.DurationFieldLabel) != "" {
+	if value == "" && e.stagedStatement().Field != "" {
 		e.fieldLabel = logline.AppendName(e.fieldLabel[:0], raw(s.Field))
 		name = text(e.fieldLabel)
-		value = e.statingLabel(true, name)
+		value = e.parsedLabel(name)
 	}
 	if value == "" {
 		return stored

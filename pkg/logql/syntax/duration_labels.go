@@ -16,8 +16,10 @@ type DurationLabels struct {
 	// Unit and Field are set for the labels duration_unit and duration_field.
 	Unit  bool
 	Field bool
-	// FieldLabel is the label of the stated field. It is empty unless the query gives the field's name as a constant.
-	FieldLabel string
+	// ConstantUnit and ConstantField are their values if the query has them as constants. Like a stream's labels,
+	// these outlast keep and drop.
+	ConstantUnit  string
+	ConstantField string
 	// Duration is set for the label duration.
 	Duration bool
 }
@@ -34,20 +36,27 @@ func DurationLabelsOf(stages []Stage) (d DurationLabels) {
 func (d DurationLabels) States() bool { return d.Unit || d.Field }
 
 func (d *DurationLabels) add(stage Stage) {
-	d.Unit = d.Unit || setsByName(stage, logline.DurationUnitLabel)
 	d.Duration = d.Duration || setsByName(stage, logline.Duration.String())
-	if !setsByName(stage, logline.DurationFieldLabel) {
-		return
+	if setsByName(stage, logline.DurationUnitLabel) {
+		d.Unit = true
+		d.ConstantUnit = constantOf(stage, logline.DurationUnitLabel)
 	}
-	d.Field = true
-	d.FieldLabel = ""
+	if setsByName(stage, logline.DurationFieldLabel) {
+		d.Field = true
+		d.ConstantField = constantOf(stage, logline.DurationFieldLabel)
+	}
+}
+
+// constantOf returns the value that a stage gives a label in every entry, or "".
+func constantOf(stage Stage, label string) string {
 	if format, ok := stage.(*LabelFormat); ok {
 		for _, op := range format.Ops {
-			if op.Name == logline.DurationFieldLabel && !op.Rename && !strings.Contains(op.Value, "{{") {
-				d.FieldLabel = string(logline.AppendName(nil, []byte(op.Value)))
+			if op.Name == label && !op.Rename && !strings.Contains(op.Value, "{{") {
+				return op.Value
 			}
 		}
 	}
+	return ""
 }
 
 func setsByName(stage Stage, label string) bool {
