@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,6 +36,7 @@ type durationCheck struct {
 	// usesUnits is false if bare numbers are compared as they are written.
 	usesUnits bool
 
+	lines int
 	// examples has a field that shows the reason of each doubt.
 	examples map[doubt]string
 	// guesses has one value for each field and unit.
@@ -81,18 +83,45 @@ func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
 			farBelow:  map[string]int{},
 		}
 		c.addAll(samples[i].streams)
+		checks = append(checks, c)
+	}
+
+	// The further lookups may read their whole time range, so they get only the range that the search has read.
+	if a.part != nil && a.part.pipes.Written == nil {
+		look.interval = a.first.searched
+	}
+	addOlderDurations(look, terms, checks)
+	for _, c := range checks {
 		if c.loggerHasUnit && c.inTwoUnits() == nil {
 			c.addOtherUnits(look, terms)
 		}
 		c.conclude()
-		checks = append(checks, c)
 	}
 	a.noteDurations(checks)
 }
 
+// addOlderDurations looks further back for the services whose newest lines have no duration.
+func addOlderDurations(look lookups, terms []string, checks []*durationCheck) {
+	untimed := map[string]*durationCheck{}
+	for _, c := range checks {
+		if c.lines == linesPerService && len(c.compared) == 0 {
+			untimed[c.service] = c
+		}
+	}
+	if len(untimed) == 0 {
+		return
+	}
+	lines := look.linesOfServices(append(slices.Clip(terms), "duration:*"), slices.Sorted(maps.Keys(untimed))...)
+	for stream, entry := range (&serviceSample{streams: look.newestStored(lines, sampleLines)}).entries {
+		if c := untimed[stream.Get(searchexpr.ServiceName)]; c != nil {
+			c.add(stream, entry)
+		}
+	}
+}
+
 // addOtherUnits adds a line in each unit that the newest lines lack. Few lines may have it, such as health checks.
 func (c *durationCheck) addOtherUnits(look lookups, terms []string) {
-	lines := withField(look.linesOfService(c.service, terms), unitLabel, logline.Duration.String(), syntax.ToUnit)
+	lines := withField(look.linesOfServices(terms, c.service), unitLabel, logline.Duration.String(), syntax.ToUnit)
 	// The note is right without these lines, so errors are ignored.
 	res, _ := look.querier.Query(look.ctx, engine.CountRequest(lines, look.interval, unitLabel))
 	counts, _ := res.Value.(engine.Vector)
@@ -137,6 +166,7 @@ func (c *durationCheck) add(stream labels.Labels, entry *engine.LogEntry) {
 		entry.Parsed.Range(check)
 	}
 
+	c.lines++
 	line := storedLine(entry)
 	l, stated := pipeline.DurationAfter(c.stages, stream, entry.Metadata, entry.Parsed, line)
 	field := string(l.Field)

@@ -66,14 +66,20 @@ func (a *adviser) noteDurations(checks []*durationCheck) {
 		}
 	}
 
+	// The stage has placeholders, because any real value would be wrong for some reader who pastes it.
+	const field, unit = `duration_field="NAME"`, `duration_unit="UNIT" (ns, us, ms or s)`
+	add := "add"
+	if len(slices.DeleteFunc(slices.Clone(checks), func(c *durationCheck) bool { return c.lines == 0 })) > 1 {
+		add = "search one service and add"
+	}
 	var advice string
 	switch {
 	case doubtsUnit && doubtsField:
-		advice = `To state both, add | label_format duration_field="NAME", duration_unit="ms" (or ns, us, s)`
+		advice = fmt.Sprintf("To state both, %s | label_format %s, %s", add, field, unit)
 	case doubtsUnit:
-		advice = `To state the unit, add | label_format duration_unit="ms" (or ns, us, s)`
+		advice = fmt.Sprintf("To state the unit, %s | label_format %s", add, unit)
 	case doubtsField:
-		advice = `To state the field, add | label_format duration_field="NAME"`
+		advice = fmt.Sprintf("To state the field, %s | label_format %s", add, field)
 	default:
 		return
 	}

@@ -101,6 +101,7 @@ func TestStagesThatNameTheDuration(t *testing.T) {
 			`service:video | json | label_format duration_field="duration"`:                   5.4,
 			`service:text | pattern "<_> in <duration> <duration_unit>"`:                      0.0015,
 			`service:text | pattern "<_> in <t_ms> <_>" | label_format duration_field="t_ms"`: 1.5,
+			`service:own | label_format duration_unit="s" | json | keep duration`:             3,
 			`service:own | json`:                                                              0.003,
 			`service:own | json duration_unit`:                                                3,
 		} {
@@ -169,8 +170,11 @@ func TestFieldInTwoUnitsGetsASuggestion(t *testing.T) {
 	s := newStore(t, inBucket)
 	s.add(serviceStream("api"), fmt.Sprintf(slogLine, "/healthz", 61000))
 	s.add(serviceStream("api"), fmt.Sprintf(slogLine, "/pay", 2500000000))
-	for range 2 * linesPerService { // The newest lines have only one unit.
+	for range sampleLines { // The newest durations have only one unit.
 		s.add(serviceStream("api"), fmt.Sprintf(slogLine, "/cart", 11000000))
+	}
+	for range linesPerService {
+		s.add(serviceStream("api"), "idle")
 	}
 	s.add(serviceStream("web"), `{"method":"GET","path":"/web","status":200,"responseTime":1200}`)
 

@@ -95,12 +95,13 @@ func TestNotesNameOmittedServices(t *testing.T) {
 			"pino (responseTime=2023 as milliseconds). " +
 			"In store (db_duration=2s), a field is not used as the duration, because it may measure something else. " +
 			"No duration is recognised in the newest lines of batch, uvicorn. " +
-			`To state both, add | label_format duration_field="NAME", duration_unit="ms" (or ns, us, s).`,
+			"To state both, search one service and add " +
+			`| label_format duration_field="NAME", duration_unit="UNIT" (ns, us, ms or s).`,
 	}, s.advise("* | where duration>1s").Notes)
 	require.Empty(t, s.advise("service:proxy duration>1s").Notes)
 	require.Equal(t, []string{
 		"The unit of durations is guessed in pino (responseTime=2023 as milliseconds). To state the unit, add " +
-			`| label_format duration_unit="ms" (or ns, us, s), and compare after it, as in | where duration>1s.`,
+			`| label_format duration_unit="UNIT" (ns, us, ms or s), and compare after it, as in | where duration>1s.`,
 	}, s.advise("service:pino duration>1s").Notes)
 	for _, pipe := range []string{"sort duration", "histogram duration", "stats p95(duration), max(duration)"} {
 		require.Contains(t, s.notes("* | "+pipe), s.advise("* | where duration>1s").Notes[0], pipe)

@@ -3,7 +3,9 @@ package search
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
@@ -60,7 +62,7 @@ func (a *adviser) sampleServices(look lookups, terms []string) ([]serviceSample,
 	for i, service := range services[:min(len(services), maxServices)] {
 		group.Go(func() error {
 			own := look
-			samples[i] = serviceSample{service, own.newestStored(own.linesOfService(service, terms), linesPerService)}
+			samples[i] = serviceSample{service, own.newestStored(own.linesOfServices(terms, service), linesPerService)}
 			return own.err
 		})
 	}
@@ -68,11 +70,18 @@ func (a *adviser) sampleServices(look lookups, terms []string) ([]serviceSample,
 	return samples, group.Wait()
 }
 
-// linesOfService returns the query for the lines of one service that match some terms.
-func (l *lookups) linesOfService(service string, terms []string) *syntax.LogQuery {
+// linesOfServices returns the query for the lines of some services that match some terms.
+func (l *lookups) linesOfServices(terms []string, services ...string) *syntax.LogQuery {
+	matcher := labels.MustNewMatcher(labels.MatchEqual, searchexpr.ServiceName, services[0])
+	var quoted []string
+	for _, service := range services {
+		quoted = append(quoted, regexp.QuoteMeta(strings.ToValidUTF8(service, "\uFFFD")))
+	}
+	if len(services) > 1 {
+		matcher = labels.MustNewMatcher(labels.MatchRegexp, searchexpr.ServiceName, strings.Join(quoted, "|"))
+	}
 	query := l.query(terms...)
-	query.Matchers = append(slices.DeleteFunc(query.Matchers, syntax.IsAllStreams),
-		labels.MustNewMatcher(labels.MatchEqual, searchexpr.ServiceName, service))
+	query.Matchers = append(slices.DeleteFunc(query.Matchers, syntax.IsAllStreams), matcher)
 	return query
 }
 
@@ -83,11 +92,14 @@ const storedLabel = "__stored__"
 // result keeps its line, for storedLine, and what it states about its duration.
 func (l *lookups) newestStored(query *syntax.LogQuery, limit int) engine.Streams {
 	stages := slices.Clone(query.Stages)
+	needed := []syntax.LabelItem{{Name: storedLabel}, {Name: searchexpr.ServiceName}}
+	if !syntax.DurationLabelsOf(stages).States() { // A stage's label must go as it does in the query.
+		needed = append(needed, syntax.LabelItem{Name: logline.DurationUnitLabel},
+			syntax.LabelItem{Name: logline.DurationFieldLabel})
+	}
 	for i, stage := range stages {
 		if keep, ok := stage.(*syntax.Keep); ok {
-			stages[i] = &syntax.Keep{Items: slices.Concat(keep.Items, []syntax.LabelItem{
-				{Name: storedLabel}, {Name: logline.DurationUnitLabel}, {Name: logline.DurationFieldLabel},
-			})}
+			stages[i] = &syntax.Keep{Items: slices.Concat(keep.Items, needed)}
 		}
 	}
 	if at := slices.IndexFunc(stages, pipeline.WritesLine); at >= 0 {
