@@ -187,6 +187,8 @@ type queryOptions struct {
 	scan bool
 	// rule marks the query of a rule. The source does not, since any client can name one.
 	rule bool
+	// allSeries lifts max_query_series. The limit of memory still bounds the result.
+	allSeries bool
 }
 
 func (q *Querier) query(ctx context.Context, req engine.Request, opts queryOptions) (engine.Result, error) {
@@ -217,6 +219,9 @@ func (q *Querier) query(ctx context.Context, req engine.Request, opts queryOptio
 	begin := func(ctx context.Context) *request {
 		r = q.newRequest(ctx, ids, lim, req, run, run.begin())
 		r.rule = opts.rule
+		if opts.allSeries {
+			r.engine.MaxSeries = 0
+		}
 		return r
 	}
 	err = q.inTurn(traced, run, func(ctx context.Context) (err error) {

@@ -10,13 +10,14 @@ import (
 )
 
 // QueryRule evaluates the query of a rule as the API would. A result with warnings comes with a *rules.IncompleteError.
+// max_query_series does not apply if rules.WantsAllSeries says so.
 func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]rules.Sample, error) {
 	at := ts.UnixNano()
 	p := engine.MetricRequest{Query: engine.Query{Text: query, Start: at, End: at}, Instant: true}
 	if err := p.Parse(); err != nil {
 		return nil, err
 	}
-	res, err := q.query(WithSource(ctx, RuleSource), p, queryOptions{rule: true})
+	res, err := q.query(WithSource(ctx, RuleSource), p, queryOptions{rule: true, allSeries: rules.WantsAllSeries(ctx)})
 	if err != nil {
 		return nil, err
 	}

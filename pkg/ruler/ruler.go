@@ -321,6 +321,7 @@ func (r *Ruler) options(id string) rules.Options {
 		ExternalURL: r.cfg.ExternalURL, ExternalLabels: r.cfg.ExternalLabels, ResendDelay: r.cfg.ResendDelay,
 		DefaultInterval: r.cfg.EvaluationInterval, OutageTolerance: r.cfg.ForOutageTolerance, GracePeriod: r.cfg.ForGracePeriod,
 		QueryOffset: func() time.Duration { return r.deps.Limits.For(id).RulerEvaluationDelay },
+		MaxSeries:   func() int { return r.deps.Limits.For(id).MaxQuerySeries },
 		Logs:        r.deps.Logs,
 		Logger:      r.log.With("tenant", id),
 		DeliveredSince: func(since time.Time) bool {

@@ -9,13 +9,15 @@
 //     series ends, the Evaluator returns a staleness marker.
 //   - Snapshot: this state in a form that can be saved.
 //
-// The rules mean the same as in Prometheus' package rules, with three differences:
+// The rules mean the same as in Prometheus' package rules, with four differences:
 //
 //   - The whole state of an alert survives a restart. A firing alert continues to fire and is not sent as new, and
 //     keep_firing_for continues. Prometheus restores only `for`, from series in its database. A store of logs has no
 //     such database, so the library cannot be used. It would also bring PromQL's dependency analysis, Alertmanager's
 //     models and service discovery.
 //   - A rule that fails, or exceeds the limit of its group, keeps its alerts, and they are still sent (due.go).
+//   - An alerting rule that meets unparsable lines (unparsable.go) or too many series (alert_result.go) fires for what
+//     it could compute, and resolves nothing.
 //   - If one group of a file does not parse, the other groups of the file still work.
 //
 // Prometheus' own package expands the templates, so every function and text is the same. Templates can also read

@@ -53,6 +53,8 @@ type Options struct {
 	DefaultInterval time.Duration
 	// QueryOffset returns the offset of groups without one. It is called at each evaluation. nil: 0.
 	QueryOffset func() time.Duration
+	// MaxSeries returns the most series for which a rule fires, or 0 for any number. nil: 0.
+	MaxSeries func() int
 	// OutageTolerance is the longest outage after which alerts are restored. GracePeriod is how long a restored pending
 	// alert stays pending at least, unless its rule's `for` is shorter.
 	OutageTolerance, GracePeriod time.Duration
@@ -96,6 +98,7 @@ type ruleState struct {
 
 	active    alerts
 	history   history
+	skipping  string                   // the last expression evaluated, if it had to skip lines
 	series    map[string]labels.Labels // recorded by the last evaluation, those of alerts too
 	err       error
 	evaluated bool
@@ -157,6 +160,7 @@ func (e *Evaluator) eval(ctx context.Context, ts time.Time, query QueryFunc, onl
 	var res Result
 	begin := time.Now()
 	e.lines = newLineFinder(e.opts.Logs, query, e.interval)
+	defer func() { e.lines = nil }() // It may hold many series.
 	for _, st := range e.rules {
 		if ctx.Err() != nil {
 			return res
@@ -205,19 +209,27 @@ func (e *Evaluator) evalRule(ctx context.Context, st *ruleState, ts time.Time, q
 }
 
 func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, query QueryFunc, res *Result) error {
-	samples, queryErr := query(ctx, st.rule.Expr, ts.Add(-e.offset()))
-	if !hasSamples(queryErr) {
-		return queryErr
+	result, err := st.queryAlerts(ctx, query, ts.Add(-e.offset()))
+	if err != nil {
+		return err
 	}
-	if limit := e.group.Limit; limit > 0 && len(samples) > limit {
-		return fmt.Errorf("exceeded limit of %d with %d alerts", limit, len(samples))
+	if limit := e.group.Limit; limit > 0 && len(result.samples) > limit {
+		return fmt.Errorf("exceeded limit of %d with %d alerts", limit, len(result.samples))
 	}
-	found := make(alerts, len(samples))
+	maxSeries := 0
+	if e.opts.MaxSeries != nil {
+		maxSeries = e.opts.MaxSeries()
+	}
+	e.mu.Lock()
+	result.cutTo(maxSeries, st.active)
+	e.mu.Unlock()
+	found := make(alerts, len(result.samples))
+	var order []uint64
 	b := labels.NewBuilder(labels.EmptyLabels())
 	var templateErr, linesErr error
-	for _, s := range samples {
+	for _, s := range result.samples {
 		x := newExpander(st.rule.Alert, s, &e.opts, ts, query)
-		x.lines = alertLines{finder: e.lines, expr: st.expr, at: ts.Add(-e.offset()), result: s.Labels}
+		x.lines = alertLines{finder: e.lines, expr: result.expr, at: ts.Add(-e.offset()), result: s.Labels}
 		b.Reset(s.Labels)
 		b.Del(model.MetricNameLabel)
 		if err := x.expandAll(ctx, st.labels, func(name, v string) { b.Set(name, v) }); err != nil {
@@ -234,6 +246,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 		if _, ok := found[h]; ok {
 			return ErrDuplicateAlert
 		}
+		order = append(order, h)
 		found[h] = &Alert{Labels: set, Annotations: annotations, Series: s.Labels, State: Pending, Value: s.Value, ActiveAt: ts}
 	}
 	if linesErr != nil {
@@ -244,14 +257,15 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if queryErr != nil {
-		st.active.keepFiring(found)
+	err = result.applyGaps(st.active, found, order, maxSeries)
+	if st.skipping = ""; result.skipped {
+		st.skipping = result.expr.String()
 	}
 	res.Changed = st.active.advance(found, &st.rule, ts) || res.Changed
 	undelivered, changed := st.active.trackDelivery(e.opts.DeliveredSince)
 	res.Changed = res.Changed || changed
 	st.history = st.history.withUndelivered(undelivered, ts).after(st.active, ts)
-	return queryErr
+	return err
 }
 
 // staleNaN is Prometheus' staleness marker: the end of a series.

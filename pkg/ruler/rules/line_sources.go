@@ -153,7 +153,7 @@ func (d derivation) relabelledSources(
 	if !sel.dependsOn(dst) {
 		return d.sources(operand, sel)
 	}
-	// The operand may have more series than a query may return, so only the labels that matter are asked for.
+	// The operand may have very many series, so only the labels that matter are asked for.
 	needed := syntax.Grouping{Without: sel.grouping.Without, Labels: slices.Clone(sel.grouping.Labels)}
 	for _, src := range srcs {
 		if needed.Without {

@@ -92,11 +92,14 @@ func (f *lineFinder) series(ctx context.Context, expr syntax.SampleExpr, at time
 	result, ok := f.evaluated[text]
 	if !ok {
 		result.err = f.lookup(ctx, text, func(ctx context.Context) error {
-			samples, err := f.query(ctx, text, at)
+			samples, err := f.query(withAllSeries(ctx), text, at)
+			if !hasSamples(err) {
+				return err
+			}
 			for _, s := range samples {
 				result.series = append(result.series, s.Labels)
 			}
-			return err
+			return nil
 		})
 		f.evaluated[text] = result
 	}

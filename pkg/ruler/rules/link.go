@@ -20,7 +20,7 @@ const (
 
 // Link says what shows the incident of an alert, also long after the notification.
 type Link struct {
-	// Expr is the expression of the rule.
+	// Expr is the expression of the rule. If that fails on some lines, Expr skips them, as the rule has done.
 	Expr string `json:"expr"`
 	// Group has the labels of the alert's series, as in {route="/pay"}. It is empty if Lines is set.
 	Group string `json:"group,omitempty"`
@@ -39,7 +39,7 @@ func (st *ruleState) link(a *Alert, now time.Time, offset time.Duration) Link {
 	to := began.Add(lasted.Truncate(linkMargin) + linkMargin)
 	span := min(to.Sub(a.ActiveAt), maxLinkedIncident) + linkMargin
 
-	link := Link{Expr: st.rule.Expr}
+	link := Link{Expr: cmp.Or(st.skipping, st.rule.Expr)}
 	if source, ok := countedSource(st.expr, a.Series); ok {
 		// A label that the alert lacks must be empty in its lines, too.
 		key := source.selected.sortedKeys()[0]

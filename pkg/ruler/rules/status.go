@@ -54,6 +54,8 @@ type RuleStatus struct {
 	// History and Warning are not in Prometheus' API. History has the latest incidents, the newest first.
 	History []Incident `json:"history,omitempty"`
 	Warning string     `json:"warning,omitempty"`
+	// Incomplete is set if the rule has fired for a result of which LastError says what it lacks. It is not sent.
+	Incomplete bool `json:"-"`
 }
 
 // AlertStatus is a pending or firing alert.
@@ -103,6 +105,7 @@ func (st *ruleState) status(last time.Time, offset time.Duration) RuleStatus {
 	switch {
 	case st.err != nil:
 		out.Health, out.LastError = "err", st.err.Error()
+		out.Incomplete = hasSamples(st.err)
 	case st.evaluated:
 		out.Health = "ok"
 	}

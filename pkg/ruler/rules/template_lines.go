@@ -56,7 +56,13 @@ func (a *alertLines) counted(ctx context.Context, n int) ([]Line, error) {
 	d := derivation{evaluate: func(e syntax.SampleExpr) ([]labels.Labels, error) {
 		return a.finder.series(ctx, e, a.at)
 	}}
+	// The derivation looks at all series of a subexpression for each alert, so its time counts, too.
+	begin, left := time.Now(), a.finder.left
+	if left <= 0 || a.finder.lookups >= maxLookups {
+		return nil, errLookups
+	}
 	sources, err := d.sources(a.expr, selectLike(allLabels, a.result))
+	a.finder.left = left - time.Since(begin)
 	switch {
 	case err != nil:
 		return nil, err

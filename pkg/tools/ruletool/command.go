@@ -176,6 +176,9 @@ func testCommand() *cli.Command {
 				if r.Tests, failures, err = s.run(ctx, only); err != nil {
 					return cli.Usagef("%s: %w", file, err)
 				}
+				for _, warning := range s.warnings {
+					io.Warn(file + ": " + warning)
+				}
 				r.Failures = append(r.Failures, failures...)
 				failed += len(r.Failures)
 				results = append(results, r)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
@@ -30,6 +31,7 @@ type Tests struct {
 	EvaluationInterval rules.Duration    `yaml:"evaluation_interval"`
 	ExternalLabels     map[string]string `yaml:"external_labels"`
 	ExternalURL        string            `yaml:"external_url"`
+	MaxQuerySeries     int               `yaml:"max_query_series"`
 	Start              time.Time         `yaml:"start"`
 	Tests              []Test            `yaml:"tests"`
 }
@@ -97,6 +99,8 @@ type suite struct {
 	Tests
 	groups   []rules.Group
 	external *url.URL
+	// warnings has the first incomplete result of each rule in each test.
+	warnings []string
 }
 
 // load reads a test file and the rule files that it names.
@@ -106,6 +110,7 @@ func load(path string) (*suite, error) {
 		return nil, err
 	}
 	s := &suite{Tests: Tests{EvaluationInterval: rules.Duration(time.Minute), Start: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}}
+	s.MaxQuerySeries = limits.DefaultLimits().MaxQuerySeries
 	if err := rules.Decode(text, &s.Tests); err != nil {
 		return nil, err
 	}
@@ -205,6 +210,9 @@ type testbench struct {
 	s      *suite
 	source *enginetest.Queryable
 	groups []*timedGroup
+	// name is that of the test, and warned has the rules whose result was incomplete in it.
+	name   string
+	warned map[string]bool
 }
 
 type timedGroup struct {
@@ -214,7 +222,7 @@ type timedGroup struct {
 }
 
 func (s *suite) newTestbench(t *Test) (*testbench, error) {
-	b := &testbench{s: s, source: enginetest.New(enginetest.Options{})}
+	b := &testbench{s: s, source: enginetest.New(enginetest.Options{}), name: t.Name, warned: map[string]bool{}}
 	for _, in := range t.Input {
 		set, err := wire.ParseLabels(in.Stream)
 		if err != nil {
@@ -227,7 +235,7 @@ func (s *suite) newTestbench(t *Test) (*testbench, error) {
 	for _, g := range s.groups {
 		b.groups = append(b.groups, &timedGroup{last: map[string][]rules.Sample{}, eval: rules.NewEvaluator(g, rules.Options{
 			ExternalURL: s.external, ExternalLabels: labels.FromMap(s.ExternalLabels), DefaultInterval: time.Duration(s.EvaluationInterval),
-			Logs: b.logs, Logger: slog.New(slog.DiscardHandler),
+			Logs: b.logs, Logger: slog.New(slog.DiscardHandler), MaxSeries: func() int { return s.MaxQuerySeries },
 		})})
 	}
 	return b, nil
@@ -261,9 +269,15 @@ func (b *testbench) advance(ctx context.Context, to time.Duration) error {
 			return err
 		}
 		for _, rs := range first.eval.Status("").Rules {
-			if rs.LastError != "" {
-				return fmt.Errorf("group %s, rule %s failed %s into the test: %s",
-					first.eval.Group().Name, rs.Name, first.next, rs.LastError)
+			rule := fmt.Sprintf("group %s, rule %s", first.eval.Group().Name, rs.Name)
+			switch {
+			case rs.LastError == "":
+			case !rs.Incomplete:
+				return fmt.Errorf("%s failed %s into the test: %s", rule, first.next, rs.LastError)
+			case !b.warned[rule]:
+				b.warned[rule] = true
+				b.s.warnings = append(b.s.warnings,
+					fmt.Sprintf("%s: %s, %s into the test: %s", b.name, rule, first.next, rs.LastError))
 			}
 		}
 		clear(first.last)
