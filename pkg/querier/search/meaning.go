@@ -51,7 +51,7 @@ func MeaningOf(text, group string) (*Meaning, error) {
 		watched, m.Op, m.Limit, group = binary(engine.CountLines(r.Query, r.Range), "or", vectorOf(0)), "<", 1, ""
 	}
 	m.ComparesCount = MeasureOf(withoutZeros(chain(watched, "and")[0])).isPlainCount()
-	m.putInWords()
+	m.putInWords(chain(chain(watched, "and")[0], "or"))
 
 	if group != "" && !syntax.IsScalar(watched) {
 		matchers, err := syntax.ParseMatchers(group)
@@ -87,10 +87,10 @@ var unitTexts = map[string][2]string{
 	unitRate:       {"per second"},
 }
 
-// putInWords sets the texts.
-func (m *Meaning) putInWords() {
-	unit, value := unitTexts[m.Unit][0], cmp.Or(unitTexts[m.Unit][1], `{{ printf "%.7g" $value }}`)
-	window := " over " + m.Form.Window
+// words returns the name of the unit, the template for a value, the window and the threshold.
+func (m *Meaning) words() (unit, value, window, limit string) {
+	unit, value = unitTexts[m.Unit][0], cmp.Or(unitTexts[m.Unit][1], `{{ printf "%.7g" $value }}`)
+	window = " over " + m.Form.Window
 	switch counts := m.ComparesCount; {
 	case counts && m.Unit == "":
 		unit, value, window = "lines", "{{ $value }}", " in "+m.Form.Window
@@ -102,14 +102,35 @@ func (m *Meaning) putInWords() {
 	if m.Form.Window == "" {
 		window = ""
 	}
-	m.Quantity = strings.TrimSpace(unit + window)
-	limit := strings.TrimSpace(decimal(m.Limit) + " " + unit)
+	limit = strings.TrimSpace(decimal(m.Limit) + " " + unit)
 	if limit == "1 lines" {
 		limit = "1 line"
 	} else if timeUnits[m.Unit] != 0 || m.Unit == UnitBytes {
 		limit = quantityText(m.Limit, m.Unit)
 	}
+	return unit, value, window, limit
+}
 
+// expectedOf returns the opposite of some comparisons that are joined by or, as in "share at most 5 % and ...".
+func expectedOf(comparisons []syntax.SampleExpr) string {
+	var texts []string
+	for _, comparison := range comparisons {
+		value, op, number := conditionOf(comparison)
+		if op == "" {
+			return ""
+		}
+		m := Meaning{Measure: MeasureOf(withoutZeros(value)), Limit: number}
+		m.ComparesCount = m.isPlainCount()
+		_, _, _, limit := m.words()
+		texts = append(texts, strings.TrimSpace(m.Aggregate+" "+relations[op][1]+" "+limit))
+	}
+	return strings.Join(texts, " and ")
+}
+
+// putInWords sets the texts. alternatives are the operands of the or from which the rule has its value.
+func (m *Meaning) putInWords(alternatives []syntax.SampleExpr) {
+	unit, value, window, limit := m.words()
+	m.Quantity = strings.TrimSpace(unit + window)
 	finding := "the value is " + value
 	switch {
 	case m.Form.When == whenNone:
@@ -123,6 +144,9 @@ func (m *Meaning) putInWords() {
 		finding = "expected " + expected + window + ", found " + value
 	case m.Form.When == WhenWhere:
 		m.Condition = "any row" + window
+		if expected := expectedOf(alternatives); expected != "" {
+			finding = "expected " + expected + window + ", found " + value
+		}
 	}
 	if m.Form.MinLines > 1 {
 		m.Condition += fmt.Sprintf(" of %d+ lines", m.Form.MinLines)

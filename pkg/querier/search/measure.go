@@ -147,6 +147,9 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 		m.Counts = false
 		return m
 	}
+	if withoutZeros(e) != e && !m.Counts && !m.constant {
+		return m
+	}
 	if m.constant || syntax.IsScalar(e.Left) {
 		m, other = other, m
 	}
@@ -222,7 +225,7 @@ func operands(expr syntax.Expr, op string) (left, right syntax.SampleExpr) {
 
 func isNumber(expr syntax.Expr, v float64) bool {
 	number, ok := expr.(*syntax.Literal)
-	return ok && number.Value == v
+	return ok && cmp.Compare(number.Value, v) == 0 // NaN equals NaN.
 }
 
 func rangesIn(expr syntax.Expr) (ranges []*syntax.RangeAggregation) {

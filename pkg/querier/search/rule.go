@@ -92,7 +92,7 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 
 	parsed, _ := syntax.Parse(stored)
 	if old, ok := parsed.(syntax.SampleExpr); ok && q.metric() == nil &&
-		formerText(expr) == old.String() && formOf(old, stored).Query == f.Query {
+		yields(&f, numbers, old.String()) && formOf(old, stored).Query == f.Query {
 		expr = old // The form is unchanged.
 	}
 

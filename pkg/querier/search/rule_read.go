@@ -41,12 +41,20 @@ func formOf(expr syntax.SampleExpr, text string) RuleForm {
 	}
 	for _, f := range forms {
 		f.Window = windowOf(expr)
-		again, err := ruleOf(&f, numbers)
-		if err == nil && (again.String() == printed || formerText(again) == printed) {
+		if yields(&f, numbers, printed) {
 			return f
 		}
 	}
 	return RuleForm{Query: strings.TrimSpace(text), When: whenAny, Window: windowOf(expr)}
+}
+
+// yields reports whether this release or an earlier one turns a form into the printed expression.
+func yields(f *RuleForm, numbers readings, printed string) bool {
+	return slices.ContainsFunc([]bool{false, true}, func(former bool) bool {
+		numbers.formerValue = former
+		expr, err := ruleOf(f, numbers)
+		return err == nil && (expr.String() == printed || formerText(expr) == printed)
+	})
 }
 
 // formerText prints a rule as 0.12.0 wrote it, which kept the errors of parsers and gave count_uniq no zeros.
@@ -110,10 +118,14 @@ func searchesOf(expr syntax.SampleExpr, when string, asTerms bool) (forms []Rule
 	if plain.When == whenSilent {
 		plain.Query = t.search("count()") // Unlike last_seen(), it also suits the other conditions.
 	}
+	lead := tests[0]
 	if op != "" {
-		tests = append(tests[1:], binary(tests[0], op, literal(limit)))
+		lead = binary(lead, op, literal(limit))
 	}
-	forms = append(forms, plain, RuleForm{Query: t.searchWhere(tests), When: WhenWhere})
+	forms = append(forms, plain, RuleForm{Query: t.searchWhere(append(tests[1:], lead)), When: WhenWhere})
+	if op == "" && len(tests) > 1 { // With readings.formerValue, such tests have kept their order.
+		forms = append(forms, RuleForm{Query: t.searchWhere(tests), When: WhenWhere})
+	}
 	if plain.When != when { // An absence may also be that of the lines of a metric query.
 		count := &syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: ranges[0].Query, Range: ranges[0].Range}
 		plain.Query = summing(count, groups).String()
@@ -130,12 +142,14 @@ func chain(expr syntax.SampleExpr, op string) []syntax.SampleExpr {
 	return []syntax.SampleExpr{expr}
 }
 
-// withoutZeros undoes tableQueries.withZeros.
+// withoutZeros undoes tableQueries.withZeros and withMissing.
 func withoutZeros(expr syntax.SampleExpr) syntax.SampleExpr {
 	count, zeros := operands(expr, "or")
 	factor, _ := operands(zeros, "*")
-	if isNumber(factor, 0) || (count != nil && zeros.String() == vectorOf(0).String()) {
-		return count
+	for _, filler := range []float64{0, math.NaN()} {
+		if isNumber(factor, filler) || (count != nil && zeros.String() == vectorOf(filler).String()) {
+			return count
+		}
 	}
 	return expr
 }
@@ -292,7 +306,7 @@ func (t *tableText) column(value syntax.SampleExpr) string {
 	}
 	r, field := ranges[0], ""
 	condition := strings.Join(t.own[r], " ")
-	if part, _ := shareIn(value); part != nil {
+	if part, _ := shareIn(withoutZeros(value)); part != nil {
 		return "share(" + cmp.Or(condition, "*") + ")"
 	}
 	if r.Unwrap != nil && !r.Unwrap.IsTimestamp() {

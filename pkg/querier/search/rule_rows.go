@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +24,8 @@ type readings struct {
 	byLines map[[2]string]reading
 	// replacesBare is set if the threshold was chosen for the bare durations of another search.
 	replacesBare bool
+	// formerValue writes a rule as 0.13.0 did, whose value was never that of an OR, nor that of a != on a number.
+	formerValue bool
 }
 
 type reading struct {
@@ -77,6 +80,8 @@ type tableQueries struct {
 	units  []string
 	// all counts the lines of each group.
 	all syntax.SampleExpr
+	// formerValue is that of the readings.
+	formerValue bool
 }
 
 func (q *Query) tableQueries(window time.Duration, numbers readings) (*tableQueries, error) {
@@ -96,6 +101,7 @@ func (q *Query) tableQueries(window time.Duration, numbers readings) (*tableQuer
 	}
 	last := len(figures) - 1
 	t := &tableQueries{Pipes: p.pipes, labels: groupLabels(p.pipes.By), figures: figures, all: figures[last].query}
+	t.formerValue = numbers.formerValue
 	for _, f := range figures[:last] {
 		value := f.query
 		if f.Func == searchexpr.Share {
@@ -147,6 +153,17 @@ func (t *tableQueries) withZeros(count syntax.SampleExpr) syntax.SampleExpr {
 	return binary(count, "or", binary(literal(0), "*", t.all))
 }
 
+// withMissing gives column i a series for each row. A missing cell is NaN, which passes != and nothing else.
+func (t *tableQueries) withMissing(i int) syntax.SampleExpr {
+	switch {
+	case t.labels == nil:
+		return binary(t.values[i], "or", vectorOf(math.NaN()))
+	case t.Columns[i].Func == searchexpr.Share:
+		return t.values[i]
+	}
+	return binary(t.values[i], "or", binary(literal(math.NaN()), "*", t.all))
+}
+
 // compared returns both sides of the comparison of column i with a bound, which was typed as text.
 func (t *tableQueries) compared(
 	i int, bound searchexpr.Bound, not bool, text string,
@@ -155,6 +172,8 @@ func (t *tableQueries) compared(
 	number, precision, err := inUnit(bound.Quantity, t.units[i], text)
 	if t.isCount(i) && bound.Holds(searchexpr.Quantity{}, searchexpr.Scale{}) != not {
 		value = t.withZeros(value)
+	} else if not && !t.isCount(i) && !t.formerValue {
+		value = t.withMissing(i)
 	}
 	if precision > 0 { // A table rounds, too. Otherwise the average of three times 100ms would be above 100ms.
 		value = &syntax.Call{Func: "round", Args: []syntax.SampleExpr{value, literal(precision)}}
@@ -210,7 +229,7 @@ func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, err
 	switch {
 	case !c.Not:
 		return binary(value, bound.Op, limit), err
-	case t.isCount(i):
+	case t.isCount(i) || !t.formerValue:
 		return binary(value, "!=", limit), err
 	}
 	return binary(t.withZeros(t.all), "unless", binary(value, "==", limit)), err
@@ -218,7 +237,8 @@ func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, err
 
 // rowsWhere returns the query for the rows that pass the where pipes among some steps. It has the form
 // (value and other conditions) > threshold, so that the value can be drawn beside its threshold. That value is the
-// last one compared among those of the highest rank.
+// last one compared among those of the highest rank. Comparisons that are joined by OR have no common threshold: their
+// value is that of the first one that holds.
 func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExpr, _ error) {
 	var all []syntax.SampleExpr
 	lead, leadRank := -1, 0
@@ -228,14 +248,15 @@ func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExp
 			if err != nil {
 				return nil, err
 			}
-			rank := t.rank(step.Where[k].Column - len(t.By))
-			if _, op, _ := conditionOf(test); op != "" && !step.Any && rank >= leadRank {
-				lead, leadRank = len(all), rank
-			}
 			if step.Any && k > 0 {
 				all[len(all)-1] = binary(all[len(all)-1], "or", test)
 			} else {
 				all = append(all, test)
+			}
+			_, op, _ := conditionOf(test)
+			mayLead := !t.formerValue || (op != "" && !step.Any)
+			if rank := t.rank(step.Where[k].Column - len(t.By)); mayLead && rank >= leadRank {
+				lead, leadRank = len(all)-1, rank
 			}
 		}
 	}
@@ -248,7 +269,7 @@ func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExp
 	for _, test := range all {
 		rows = binary(rows, "and", test)
 	}
-	if lead >= 0 {
+	if op != "" {
 		rows = binary(rows, op, literal(limit))
 	}
 	return rows, nil
