@@ -221,6 +221,7 @@ func tenantCases() map[string]attempt {
 		"/logstore/api/v1/export":       reads(selector...),
 		"/logstore/api/v1/nearest":      quiet(selector...),
 		"/logstore/api/v1/search/rule":  quiet("q", "env:x", "when", "silent"),
+		"/logstore/api/v1/search/audit": reads("expr", `count_over_time({env="x"} [5m]) > 0`),
 		"/logstore/api/v1/search/table": reads("q", "app:in(env:x | fields app) | top app"),
 		"/logstore/api/v1/search":       reads("q", "app:secretof field_secretof:1"),
 		"/api/prom/query":               reads(selector...), "/api/prom/label": reads(), "/api/prom/label/{name}/values": reads(), "/api/prom/series": reads("match[]", `{env="x"}`),

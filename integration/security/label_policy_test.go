@@ -100,6 +100,10 @@ func (s *policyStore) params(path string) url.Values {
 	if path == "/logstore/api/v1/search" { // Each term is nearly a label, a value or a field of the hidden stream.
 		v.Set("q", fmt.Sprintf("env:%[1]s %[1]s:yes of_%[1]s>0", hidden[:len(hidden)-1]))
 	}
+	if path == "/logstore/api/v1/search/audit" { // The facts name services, and the warnings similar values.
+		const rule = `rate({env=%q} [5m]) or rate({app=~".+"} | json | of_%[1]s>0 [5m])`
+		v.Set("expr", fmt.Sprintf(rule, hidden[:len(hidden)-1]))
+	}
 	if path == "/logstore/api/v1/search/rule" { // The hidden stream would add env to the groups.
 		v.Set("q", "app:web")
 		v.Set("when", "silent")

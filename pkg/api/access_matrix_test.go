@@ -71,6 +71,7 @@ var accessTable = []struct {
 		GET /logstore/api/v1/changed  POST /logstore/api/v1/changed  GET /logstore/api/v1/search  POST /logstore/api/v1/search
 		GET /logstore/api/v1/search/table  POST /logstore/api/v1/search/table
 		GET /logstore/api/v1/search/rule  POST /logstore/api/v1/search/rule
+		GET /logstore/api/v1/search/audit  POST /logstore/api/v1/search/audit
 		GET /logstore/api/v1/services  POST /logstore/api/v1/services  GET /logstore/api/v1/nearest  POST /logstore/api/v1/nearest
 		GET /logstore/api/v1/queries  GET /loki/api/v1/drilldown-limits  GET /config/tenant/v1/limits`},
 	{access{scope: auth.Read, tenant: true}, `

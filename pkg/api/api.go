@@ -293,6 +293,7 @@ func (a *API) readRoutes() {
 	read("/logstore/api/v1/search", a.search)
 	read("/logstore/api/v1/search/table", a.searchTable)
 	read("/logstore/api/v1/search/rule", a.searchRule)
+	read("/logstore/api/v1/search/audit", a.searchAudit)
 	read(pathNearest, a.nearest)
 	read("/logstore/api/v1/services", a.serviceOverview)
 	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)

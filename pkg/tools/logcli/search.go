@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 
+	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
@@ -72,6 +73,9 @@ func (q *query) printRule(ctx context.Context, io *cli.IO, cl *client.Client, na
 	m, err := cl.RuleOf(ctx, text, q.span)
 	if err != nil {
 		return err
+	}
+	if warning := search.NeverFires(m.Expr); warning != "" {
+		io.Warn(warning)
 	}
 	// The notes reveal a misspelled name, with which the rule would never fire.
 	q.subject = subject{inStore: true, search: text, advice: &client.Translation{}}

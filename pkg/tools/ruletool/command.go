@@ -21,7 +21,7 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name: "rules", Summary: "check and test rule files, manage the rules of a running store",
-		Sub: append([]*cli.Command{checkCommand(), testCommand()}, remoteCommands()...),
+		Sub: append([]*cli.Command{checkCommand(), testCommand(), auditCommand()}, remoteCommands()...),
 	}
 }
 
@@ -41,7 +41,8 @@ func checkCommand() *cli.Command {
 		Help: "Checks the given files. In a directory, it checks every file that the store would read.\n" +
 			"Each error is reported with its group, rule, line and column. For a Grafana alerting file,\n" +
 			"a ConfigMap or a PrometheusRule, it explains how to use the rules. It warns if an alert tests\n" +
-			"for > 0, but its `for` is so long that a single matching line may not fire it.\n\n" +
+			"for > 0, but its `for` is so long that a single matching line may not fire it, and if no\n" +
+			"lines could ever fire a rule.\n\n" +
 			"Exit code 3 means that a file has errors.",
 		Flags: func(set *flag.FlagSet) { set.BoolVar(&asJSON, "json", false, "write JSON") },
 		Run: func(_ context.Context, io *cli.IO, args []string) error {
@@ -111,6 +112,7 @@ func warnings(groups ...rules.Group) (texts []string) {
 		for _, w := range slices.Concat(g.Warnings(), g.MissedEvents(ruler.DefaultConfig.EvaluationInterval)) {
 			texts = append(texts, w.Error())
 		}
+		texts = append(texts, hopeless(&g)...)
 	}
 	return texts
 }

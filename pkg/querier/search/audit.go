@@ -1,0 +1,397 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	prommodel "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/redact"
+	"logstore/internal/truncate"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+)
+
+// This file checks a rule against the stored lines. A rule that cannot fire and a rule with nothing to report both have
+// an empty result, so emptiness alone is never a reason for a warning. audit_streams.go looks for evidence in the
+// selectors, audit_fields.go in the stages, and never_fires.go in the text alone.
+
+const (
+	// auditedTime is how far back lines are looked up, and replayedTime how far back the rule is evaluated.
+	auditedTime  = 7 * 24 * time.Hour
+	replayedTime = 24 * time.Hour
+	// auditStep is the resolution of both.
+	auditStep = 5 * time.Minute
+)
+
+// Audit is the result of AuditRule. Its lists are not nil.
+type Audit struct {
+	// Facts describe what the rule sees, also if nothing is wrong.
+	Facts []string `json:"facts"`
+	// Warnings have the evidence that the rule cannot do its job, each with the likely cure.
+	Warnings []string `json:"warnings"`
+	// Unchecked is the reason why some checks were left out, or empty.
+	Unchecked string `json:"unchecked,omitempty"`
+}
+
+// AuditStore answers the lookups of an audit. *querier.Querier implements it.
+type AuditStore interface {
+	Querier
+	Series(ctx context.Context, selectors [][]*labels.Matcher, interval model.Interval) ([]labels.Labels, error)
+}
+
+// auditor checks one rule. After the first failed lookup it adds neither facts nor warnings.
+type auditor struct {
+	lookups
+	store AuditStore
+	// user is the caller's context. All limits apply to its queries, as they do to those of the ruler.
+	user context.Context
+	out  Audit
+}
+
+// AuditRule checks the expression of a rule against the week before now. It fails only if the text is no metric query.
+func AuditRule(ctx context.Context, s AuditStore, text string, now time.Time) (Audit, error) {
+	parsed, err := syntax.Parse(text)
+	if err != nil {
+		return Audit{}, err
+	}
+	expr, ok := parsed.(syntax.SampleExpr)
+	if !ok {
+		return Audit{}, refusal("expected a metric query, but this is a log query")
+	}
+	week := model.Interval{Start: now.Add(-auditedTime).UnixNano(), End: now.UnixNano()}
+	a := &auditor{
+		lookups: lookups{querier: s, interval: week},
+		store:   s,
+		user:    ctx,
+		out:     Audit{Facts: []string{}, Warnings: []string{}},
+	}
+
+	// If the caller may not run the rule, nothing is looked up.
+	fires, failure := a.evaluate(text, expr, week.End)
+	awaited := awaitedSilence(expr)
+	syntax.Walk(expr, func(e syntax.Expr) {
+		if r, ok := e.(*syntax.RangeAggregation); ok {
+			a.ctx = querier.WithInternalQueries(ctx, r.Query.String())
+			// A rule that fires, or that reads the time of the last line, may be about streams that stop.
+			a.checkRange(r, awaited[r], fires || r.Unwrap.IsTimestamp())
+		}
+	})
+	hasValues, err := a.replay(text, expr)
+	if failure = cmp.Or(failure, err); failure != nil {
+		a.warnOfFailure(expr, failure)
+	}
+	// Two sides do match if the lines lack the labels in which the sides differ.
+	if warning := neverFires(expr, !hasValues); warning != "" {
+		a.out.Warnings = append(a.out.Warnings, warning)
+	}
+	if a.err != nil {
+		a.out.Unchecked = redact.Places(a.err.Error())
+	}
+	return a.out, nil
+}
+
+// add appends a text to the facts or the warnings, unless it is known or may rest on a lookup that has failed.
+func (a *auditor) add(list *[]string, format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); a.err == nil && !slices.Contains(*list, text) {
+		*list = append(*list, text)
+	}
+}
+
+func (a *auditor) fact(format string, args ...any) { a.add(&a.out.Facts, format, args...) }
+
+func (a *auditor) warn(format string, args ...any) { a.add(&a.out.Warnings, format, args...) }
+
+// when writes a past time.
+func (a *auditor) when(at int64) string {
+	return fmt.Sprintf("%s (%s ago)", time.Unix(0, at).UTC().Format("2006-01-02 15:04 UTC"), roughly(a.interval.End-at))
+}
+
+func roughly(nanos int64) string {
+	length := time.Duration(max(0, nanos))
+	for _, unit := range []time.Duration{time.Hour, time.Minute, time.Second} {
+		if length >= 3*unit || unit == time.Second {
+			length = length.Round(unit)
+			break
+		}
+	}
+	return prommodel.Duration(length).String()
+}
+
+// awaitedSilence returns the aggregations that may well have no lines: their absence fires the rule, or their lines
+// suppress it.
+func awaitedSilence(expr syntax.SampleExpr) map[syntax.Expr]bool {
+	awaited := map[syntax.Expr]bool{}
+	mark := func(e syntax.Expr) { awaited[e] = true }
+	syntax.Walk(expr, func(e syntax.Expr) {
+		switch e := e.(type) {
+		case *syntax.RangeAggregation:
+			awaited[e] = awaited[e] || e.Properties().Absence
+		case *syntax.VectorAggregation, *syntax.LabelReplace:
+		case *syntax.Call:
+			if e.Properties().Absence {
+				syntax.Walk(e, mark)
+			}
+		case *syntax.BinaryExpr:
+			if e.Op == "unless" {
+				syntax.Walk(e.Right, mark)
+			}
+			if value, op, limit := comparisonOf(e); withoutZeros(value) != value && holdsFor(0, op, limit) {
+				syntax.Walk(withoutZeros(value), mark)
+			}
+		}
+	})
+	return awaited
+}
+
+// checkRange checks the lines of one aggregation.
+func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bool) {
+	matchers, streams := a.streamsOf(r.Query)
+	selector := truncate.Short(Selector(matchers))
+	if len(matchers) == 0 || len(matchers) == 1 && syntax.IsAllStreams(matchers[0]) {
+		selector = "It"
+	}
+	if len(streams) == 0 {
+		a.fact("%s selects no stream in the last week.", selector)
+	} else {
+		a.fact("%s selects %s.", selector, describeStreams(streams))
+		if last := a.lastLine(r.Query); last == 0 {
+			a.fact("There is no line%s in the last week.", describeFilters(r.Query))
+		} else {
+			a.fact("The last line%s is from %s.", describeFilters(r.Query), a.when(last))
+		}
+	}
+	if mayBeSilent || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
+		return
+	}
+	own := queryOf(matchers, nil, r.Query.Stages...)
+	a.checkNeeds(own, r.Unwrap)
+	a.checkUnits(own)
+}
+
+// describeFilters returns the words that tell the lines of a query from other lines of its streams.
+func describeFilters(query *syntax.LogQuery) string {
+	var filters []string
+	for _, stage := range query.Stages {
+		if s := syntax.SearchIn(stage); s != nil {
+			filters = append(filters, s.Text)
+		} else if isFilter(stage) {
+			filters = append(filters, strings.TrimPrefix(stage.String(), "| "))
+		}
+	}
+	if filters == nil {
+		return ""
+	}
+	return " with " + truncate.Short(strings.Join(filters, " "))
+}
+
+// lastLine returns the time of the newest line of a query, or 0.
+func (a *auditor) lastLine(query *syntax.LogQuery) int64 {
+	for _, stream := range a.newest(query, 1) {
+		return stream.Entries[0].Timestamp
+	}
+	return 0
+}
+
+// within returns the lookups for terms that continue a query.
+func (a *auditor) within(query *syntax.LogQuery) *lookups {
+	a.selector = query.String()
+	return &a.lookups
+}
+
+// checkUnits warns of the comparisons and measurements of a query that rest on a guessed unit.
+func (a *auditor) checkUnits(query *syntax.LogQuery) {
+	for at, stage := range query.Stages {
+		before := queryOf(query.Matchers, nil, query.Stages[:at]...)
+		if x, ok := stage.(*syntax.Extract); ok && x.ReadsUnit() {
+			a.checkDurations(before, nil)
+		}
+		s := syntax.SearchIn(stage)
+		for i := 0; s != nil && i < len(s.Nodes); i++ {
+			others := slices.Delete(typed(s, s.Nodes), i, i+1)
+			for _, leaf := range distinctLeaves(s.Nodes[i]) {
+				if !isField(leaf.Term) {
+					continue
+				}
+				switch k := slices.IndexFunc(leaf.Term.Tests, hasUnit); {
+				case k >= 0 && leaf.Term.IsDuration():
+					a.checkDurations(before, others)
+				case k >= 0:
+					c := check{adviser: a.adviser(before), term: leaf.Term, test: &leaf.Term.Tests[k], others: others}
+					c.parsed = &Query{search: s}
+					c.checkNumbers()
+					for _, note := range c.advice.Notes {
+						a.warn("%s To rule out a guess, compare with a number without a unit.", note)
+					}
+				}
+			}
+		}
+	}
+}
+
+func hasUnit(t searchexpr.Test) bool {
+	return t.Bounds != nil && t.Bounds[len(t.Bounds)-1].Unit != searchexpr.Plain
+}
+
+// adviser returns an adviser for terms that continue a query.
+func (a *auditor) adviser(query *syntax.LogQuery) *adviser {
+	return &adviser{
+		lookups: *a.within(query),
+		advice:  &Advice{},
+		first:   firstLines{searched: a.interval},
+		samples: map[string][]serviceSample{},
+	}
+}
+
+func (a *auditor) checkDurations(query *syntax.LogQuery, terms []string) {
+	check := a.adviser(query)
+	samples, err := check.sampleServices(check.lookups, terms) // The check finds them in its cache.
+	a.err = cmp.Or(a.err, err)
+	check.checkDurations(check.lookups, terms, true)
+	for i, note := range check.advice.Notes {
+		if i == 0 && len(samples) > maxServices { // It says that only some services were checked.
+			a.fact("%s", note)
+		} else {
+			a.warn("%s", note)
+		}
+	}
+}
+
+// ask runs a metric query as the caller. An error that the ruler would get, too, is the failure. Any other error ends
+// the audit.
+func (a *auditor) ask(req engine.MetricRequest) (_ engine.Value, failure error) {
+	if a.err != nil {
+		return nil, nil
+	}
+	res, err := a.store.Query(a.user, req)
+	querier.Warn(a.user, res.Warnings...)
+	for _, kind := range []error{
+		engine.ErrPipeline, engine.ErrMaxSeries, engine.ErrManyToMany, engine.ErrDuplicateSeries,
+	} {
+		if errors.Is(err, kind) {
+			return nil, err
+		}
+	}
+	a.err = err
+	return res.Value, nil
+}
+
+func (a *auditor) evaluate(text string, expr syntax.SampleExpr, at int64) (fires bool, failure error) {
+	query := engine.Query{Text: text, Expr: expr, Start: at, End: at}
+	value, failure := a.ask(engine.MetricRequest{Query: query, Instant: true})
+	vector, _ := value.(engine.Vector)
+	return len(vector) > 0 && isCondition(expr), failure
+}
+
+// isCondition reports whether an expression filters its series, unlike that of a recording rule.
+func isCondition(expr syntax.SampleExpr) bool {
+	e, ok := expr.(*syntax.BinaryExpr)
+	return ok && (syntax.IsComparison(e.Op) || syntax.IsSetOperator(e.Op))
+}
+
+// extreme returns the highest or the lowest point of an aggregation over the last day, or nil if it has no point.
+func (a *auditor) extreme(op string, of syntax.SampleExpr) (best *engine.Point, failure error) {
+	step := auditStep
+	syntax.Walk(of, func(e syntax.Expr) {
+		if r, ok := e.(*syntax.RangeAggregation); ok {
+			step = min(step, max(r.Range, time.Minute))
+		}
+	})
+	// A step in the future would see too few lines.
+	end := a.interval.End - a.interval.End%int64(step)
+	expr := &syntax.VectorAggregation{Op: op, Expr: of}
+	query := engine.Query{Text: expr.String(), Expr: expr, Start: end - int64(replayedTime), End: end}
+	value, failure := a.ask(engine.MetricRequest{Query: query, Step: step})
+	matrix, _ := value.(engine.Matrix)
+	for _, series := range matrix {
+		for _, p := range series.Points {
+			// Of equal values, the latest is the most useful.
+			if !math.IsNaN(p.V) && (best == nil || p.V == best.V || (p.V < best.V) == (op == syntax.OpMin)) {
+				best = &p
+			}
+		}
+	}
+	return best, failure
+}
+
+// replay evaluates the rule over the last day, and adds the fact of how near it came to firing.
+func (a *auditor) replay(text string, expr syntax.SampleExpr) (hasValues bool, failure error) {
+	if syntax.IsScalar(expr) {
+		return true, nil
+	}
+	head := chain(chain(expr, "unless")[0], "and")[0]
+	if value, op, limit := comparisonOf(head); op != "" {
+		word, aggregate := "highest", syntax.OpMax
+		if op[0] == '<' || op == "==" {
+			word, aggregate = "lowest", syntax.OpMin
+		}
+		best, failure := a.extreme(aggregate, value)
+		if failure != nil {
+			return false, failure
+		}
+		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
+		if hasValues = best != nil; hasValues {
+			a.fact("The %s value in the last day was %.6g, at %s. %s", word, best.V, a.when(best.T*1e6), condition)
+		} else {
+			a.fact("It had no value in the last day. %s", condition)
+		}
+		// Without other conditions, a rule that stays clear of its threshold has no series to count.
+		if head == expr && (!hasValues || op != "==" && !holdsFor(best.V, op, limit)) {
+			return hasValues, nil
+		}
+	}
+
+	most, failure := a.extreme(syntax.OpCount, expr)
+	if most == nil {
+		if failure == nil {
+			a.fact("Its result was empty throughout the last day.")
+		}
+		return hasValues && head == expr, failure
+	}
+	a.fact("Its result had up to %s series in the last day, at %s.", decimal(most.V), a.when(most.T*1e6))
+	_, failure = a.evaluate(text, expr, most.T*1e6)
+	return true, failure
+}
+
+// warnOfFailure names the stage that has failed, if the newest line with an error shows it.
+func (a *auditor) warnOfFailure(expr syntax.SampleExpr, failure error) {
+	reason, _, _ := strings.Cut(failure.Error(), "\n")
+	reason = truncate.Prefix(strings.TrimSuffix(redact.Places(reason), "."), 200)
+	cure := "Aggregate by fewer labels, or by those on which both sides match."
+	if errors.Is(failure, engine.ErrPipeline) {
+		cure = `To skip such lines, add | __error__="" as the last stage, after any unwrap.`
+		syntax.Walk(expr, func(e syntax.Expr) {
+			if r, ok := e.(*syntax.RangeAggregation); ok {
+				reason = cmp.Or(a.lastError(r), reason)
+			}
+		})
+	}
+	a.warn("It failed in the last day: %s. %s", reason, cure)
+}
+
+func (a *auditor) lastError(r *syntax.RangeAggregation) string {
+	query, place := r.Query, ""
+	if u := r.Unwrap; u != nil && !u.IsTimestamp() && u.Conversion != syntax.ConversionHash {
+		query = withStages(query, isAnyNumber(u.Label, u.Conversion))
+		place = " before or in unwrap " + u.Label
+		for _, filter := range u.Filters {
+			query = withStages(query, &syntax.LabelFilterStage{Filter: filter})
+		}
+	}
+	for _, stream := range a.newest(withStages(query, labelIs(labels.MatchNotEqual, errorLabel, "")), 1) {
+		entry := &stream.Entries[0]
+		return fmt.Sprintf("%s%s, last at %s for the line %q",
+			stream.Labels.Get(errorLabel), place, a.when(entry.Timestamp), truncate.Prefix(entry.Line, 80))
+	}
+	return ""
+}

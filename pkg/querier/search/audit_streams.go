@@ -1,0 +1,211 @@
+package search
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/english"
+	"logstore/internal/truncate"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+)
+
+// This file has the part of an audit that asks whether the streams of a rule exist, and whether they have stopped.
+
+const (
+	// Lines have stopped if they are missing for leastSilence, and for silenceFactor times their longest pause.
+	leastSilence  = int64(30 * time.Minute)
+	silenceFactor = 3
+	// The pauses are taken from the days before the last line. Eight days include a whole weekend and a weekly job.
+	habitTime = int64(8 * 24 * time.Hour)
+)
+
+var (
+	// troubleName and troubleValue match labels that may exist only while something is wrong.
+	troubleName = regexp.MustCompile(
+		`(?i)(^|_)(level|loglevel|lvl|severity|priority|status|code|err|errors?|exception|panic|reason)($|_)`)
+	troubleValue = regexp.MustCompile(
+		`(?i)^\W*(\(\?i\))?\W*(stderr|err|errors?|warn|warning|crit|critical|fatal|panic|emerg|fail|failed|failure|` +
+			`denied|blocked|rejected|5[\d.x]{2})($|[|).])|[/_.-]errors?([._]log)?$`)
+)
+
+func awaitsTrouble(m *labels.Matcher) bool {
+	return !m.Matches("") && (troubleName.MatchString(m.Name) || troubleValue.MatchString(m.Value))
+}
+
+func (a *auditor) series(matchers []*labels.Matcher) (streams []labels.Labels) {
+	if a.err == nil {
+		streams, a.err = a.store.Series(a.ctx, [][]*labels.Matcher{queryOf(matchers, nil).Matchers}, a.interval)
+	}
+	return streams
+}
+
+func (a *auditor) labelNames(matchers []*labels.Matcher) (names []string) {
+	if a.err == nil {
+		request := querier.LabelRequest{Matchers: queryOf(matchers, nil).Matchers, Interval: a.interval}
+		names, a.err = a.store.LabelNames(a.ctx, request)
+	}
+	return names
+}
+
+// streamsOf returns the matchers of a query, with those that the terms of its searches stand for, and their streams.
+func (a *auditor) streamsOf(query *syntax.LogQuery) ([]*labels.Matcher, []labels.Labels) {
+	if syntax.SearchedTerms(query.Stages) == nil {
+		return query.Matchers, a.series(query.Matchers)
+	}
+	// A label of one service may be a field of another. So the service comes first.
+	names := a.labelNames(query.Matchers)
+	namesService := func(name string) bool { return slices.Contains(searchexpr.ServiceLabels, name) }
+	service, _ := Streams(query, func(name string) bool { return namesService(name) && slices.Contains(names, name) })
+	names = append(a.labelNames(service), slices.DeleteFunc(names, func(n string) bool { return !namesService(n) })...)
+	matchers, leftOut := Streams(query, func(name string) bool { return slices.Contains(names, name) })
+	streams := a.series(matchers)
+
+	// The terms also match fields of these names, in any stream.
+	var terms []string
+	for _, stage := range query.Stages {
+		if s, ok := stage.(*syntax.Search); ok {
+			terms = append(terms, typed(s.Search, s.Nodes)...)
+		}
+	}
+	terms = slices.DeleteFunc(terms, func(term string) bool { return slices.Contains(leftOut, term) })
+	if len(streams) == 0 && len(terms) > 0 && a.within(queryOf(query.Matchers, nil)).finds(terms...) {
+		return query.Matchers, a.series(query.Matchers)
+	}
+	return matchers, streams
+}
+
+func describeStreams(streams []labels.Labels) string {
+	const shown = 3
+	services := map[string]bool{}
+	for _, stream := range streams {
+		services[truncate.Prefix(searchexpr.ServiceOf(stream), 40)] = true
+	}
+	delete(services, "")
+	names := slices.Sorted(maps.Keys(services))
+	text := english.Plural(len(streams), "stream")
+	switch {
+	case len(names) > shown:
+		return text + " of " + english.Plural(len(names), "service")
+	case len(names) > 0:
+		return text + " of " + strings.Join(names, ", ")
+	}
+	return text
+}
+
+// checkStreams warns of a selector without streams, or whose streams have stopped. It reports whether there are lines
+// in which fields can be checked.
+func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop bool) bool {
+	usual := slices.DeleteFunc(slices.Clone(matchers), awaitsTrouble)
+	if len(usual) < len(matchers) && !slices.ContainsFunc(usual, syntax.IsSelective) {
+		return hasStreams
+	}
+	selector := truncate.Short(Selector(usual))
+	lines := queryOf(usual, nil)
+	last := a.lastLine(lines)
+	if last == 0 {
+		a.warn("%s matches no stream in the last week. %s", selector, a.explainSelector(usual))
+		return false
+	}
+	if a.interval.End-last < leastSilence || mayStop {
+		return hasStreams
+	}
+
+	habit := habitOf(a.counts(lines, last-habitTime, last))
+	if !habit.isBrokenBy(a.interval.End - last) {
+		return hasStreams
+	}
+	a.warn("%s has had no lines since %s. Before, it never paused for more than %s. %s",
+		selector, a.when(last), roughly(habit.pause), a.explainStop(usual, last))
+	return false
+}
+
+// explainSelector names the first matcher that leaves no stream, and what it may have meant.
+func (a *auditor) explainSelector(matchers []*labels.Matcher) string {
+	const cure = "Correct the selector, or check the shipper."
+	for i, m := range matchers {
+		if i+1 < len(matchers) && len(a.series(matchers[:i+1])) > 0 {
+			continue
+		}
+		values := a.within(queryOf(matchers[:i:i], nil)).labelValues(m.Name)
+		if near := nearest(m.Value, values); near != "" && m.Type == labels.MatchEqual {
+			return "Did you mean " + labels.MustNewMatcher(m.Type, m.Name, near).String() + "?"
+		}
+		if len(values) > 0 {
+			return "The cause is " + truncate.Short(m.String()) + "." + someValues(values) + " " + cure
+		}
+		if near := nearest(m.Name, a.labelNames(matchers[:i:i])); near != "" {
+			return "There is no label " + m.Name + ". Did you mean " + near + "?"
+		}
+		return "There is no label " + m.Name + ". " + cure
+	}
+	return cure
+}
+
+// explainStop looks for a similar value of a label that has gone on after the last line.
+func (a *auditor) explainStop(matchers []*labels.Matcher, last int64) string {
+	after := a.lookups // The warning is right without this hint.
+	after.interval = model.Interval{Start: last + 1, End: a.interval.End}
+	for i, m := range matchers {
+		after.selector = Selector(slices.Delete(slices.Clone(matchers), i, i+1))
+		if near := nearest(m.Value, slices.DeleteFunc(after.labelValues(m.Name), m.Matches)); near != "" {
+			return "Was it renamed to " + labels.MustNewMatcher(labels.MatchEqual, m.Name, near).String() + "?"
+		}
+	}
+	return "Check its shipper, and whether its labels have changed."
+}
+
+// counts returns the number of lines in each step of a time range that has any. The last step includes the end.
+func (a *auditor) counts(lines *syntax.LogQuery, start, end int64) []engine.Point {
+	if a.err != nil {
+		return nil
+	}
+	const step = int64(auditStep)
+	expr := engine.CountLines(lines, auditStep)
+	query := engine.Query{Text: expr.String(), Expr: expr, Start: start - start%step, End: end - end%step + step}
+	query.LeastLength = time.Duration(query.End - query.Start)
+	res, err := a.store.Query(a.ctx, engine.MetricRequest{Query: query, Step: auditStep})
+	a.err = cmp.Or(a.err, err)
+	querier.Warn(a.ctx, res.Warnings...)
+	if matrix, _ := res.Value.(engine.Matrix); len(matrix) > 0 {
+		return matrix[0].Points
+	}
+	return nil
+}
+
+// habit describes how some lines used to arrive. Its times are nanoseconds.
+type habit struct {
+	// steps counts the steps with lines, of which first is the earliest.
+	steps int
+	first int64
+	// length is the time from the first step to the last, and pause the longest time between two steps.
+	length int64
+	pause  int64
+}
+
+func habitOf(counts []engine.Point) (h habit) {
+	for i, p := range counts {
+		h.steps++
+		h.first = counts[0].T * 1e6
+		h.length = p.T*1e6 - h.first
+		h.pause = max(h.pause, (p.T-counts[max(0, i-1)].T)*1e6)
+	}
+	return h
+}
+
+// isBrokenBy reports whether a silence is far longer than any before. One run of a job or one incident is no habit:
+// the lines must have come for half as long as they have been missing, or for half a day.
+func (h habit) isBrokenBy(silence int64) bool {
+	const leastSteps = 3
+	isHabit := h.steps >= leastSteps && h.length >= min(max(silence/2, int64(90*time.Minute)), int64(12*time.Hour))
+	return isHabit && silence >= leastSilence && silence > silenceFactor*h.pause
+}

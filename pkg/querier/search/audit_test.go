@@ -1,0 +1,152 @@
+package search
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
+	"logstore/pkg/limits"
+	"logstore/pkg/model"
+)
+
+// released has the lines of a day. A release has changed several services five hours before the end.
+func released(t *testing.T, lim limits.Limits) *store {
+	s := newLimitedStore(t, inBucket, lim)
+	ago := func(d time.Duration) int64 { return s.interval.End - int64(d) }
+	for d := 20 * time.Hour; d > 0; d -= 10 * time.Minute {
+		isOld := d > 5*time.Hour
+		s.addAt(ago(d), "shop", fmt.Sprintf(`{"%s":200,"took_ms":%d,"wait":"3ms","errors":0}`,
+			choose(isOld, "status", "status_code"), int(d.Hours())))
+		s.addAt(ago(d), "mailer", choose(isOld, `{"queue":"a"}`, "queue=a"))
+		s.addAt(ago(d), choose(isOld, "billing", "billing-v2"), "charged")
+		s.addAt(ago(d), "relay", "msg=sent delay=300 duration=40")
+		s.addAt(ago(d), "crash", choose(d == 3*time.Hour, "panic: boom", `{"n":1}`))
+	}
+	for _, hours := range []time.Duration{63, 39, 15} {
+		s.addAt(ago(hours*time.Hour), "backup", "done")
+	}
+	for d := 12 * time.Hour; d > 8*time.Hour; d -= time.Minute {
+		stream := serviceStream("shop", "level", "error")
+		s.source.Add(stream, model.Entry{Timestamp: ago(d), Line: fmt.Sprintf(`{"waiters":%d}`, int(d.Minutes()))})
+	}
+	return s
+}
+
+// audit checks a rule, in which @name stands for the selector of a service. A log query must find any line.
+func (s *store) audit(expr string) Audit {
+	s.t.Helper()
+	if expr[0] == '@' || expr[0] == '{' {
+		expr = "sum(count_over_time(" + expr + " [5m])) > 0"
+	}
+	words := strings.Split(expr, "@")
+	for i, word := range words[1:] {
+		name, rest, _ := strings.Cut(word, " ")
+		words[i+1] = labels.FromStrings(serviceName, name).String() + " " + rest
+	}
+	out, err := AuditRule(s.ctx, s.querier, strings.Join(words, ""), time.Unix(0, s.interval.End))
+	require.NoError(s.t, err, expr)
+	return out
+}
+
+func TestAuditWarnsOfBrokenRules(t *testing.T) {
+	testshort.Skip(t)
+	s := released(t, limits.DefaultLimits())
+	for expr, want := range map[string]string{
+		`@shpo |= "panic"`: `matches no stream.*service_name="shop"`,
+		`{service_name=~".+|"} | __search__=~"? service:shpo"`: `matches no stream`,
+		`@billing |= "refused"`:                                `no lines since 2026-03-14 03:50.*billing-v2`,
+		`@shop | json | status>=500`:                           `status in them since 2026-03-14 03:50.*status_code`,
+		`@shop | __search__=~"? status>=500"`:                  `status in them since`,
+		`@mailer | json | queue="dead"`:                        `queue in them since.*logfmt`,
+		`@shop | took_ms>1000`:                                 `not produced took_ms.*json`,
+		`@shop | json | tookMs>1000`:                           `Did you mean took_ms`,
+		`@shop | json t="tok_ms" | t>1000`:                     `not produced tok_ms.*Did you mean took_ms`,
+		`@billing-v2 | json | code="x"`:                        `not JSON`,
+		`@relay | __search__=~"? delay>10s"`:                   `delay without a unit`,
+		`@relay | __search__=~"? duration>10s"`:                `duration=40 .*duration_unit`,
+
+		`max_over_time(@shop | json | unwrap size [5m]) > 1`:                `no line that reaches unwrap.*size`,
+		`max_over_time(@shop | json | unwrap wait | __error__="" [5m]) > 1`: `duration\(wait\)`,
+		`sum by (n) (count_over_time(@crash | json [5m])) > 9`:              `failed.*JSONParserErr.*panic: boom`,
+		`count_over_time(@shop [5m]) == 0`:                                  `can never hold`,
+	} {
+		got := s.audit(expr)
+		assert.Empty(t, got.Unchecked, expr)
+		assert.Regexp(t, want, strings.Join(got.Warnings, " "), expr)
+	}
+}
+
+func TestAuditSparesQuietRules(t *testing.T) {
+	testshort.Skip(t)
+	s := released(t, limits.DefaultLimits())
+	for _, expr := range []string{
+		`@shop |= "panic"`,
+		`{service_name="shop",level="error"}`,
+		`{service_name="relay",level="fatal"}`,
+		`@backup |= "failed"`,
+		`@shop | json | waiters>1000`,
+		`@shop | json | error!=""`,
+		`@shop | json | status>=500 or status_code>=500`,
+		`@relay | regexp "refused delay=(?P<delay>.+)" | delay>1`,
+		`@relay | label_format duration_unit="s" | __search__=~"+ duration>1h"`,
+		`max_over_time(@shop |= "retry" | json | unwrap attempt [5m]) > 3`,
+		`absent_over_time(@gone [5m])`,
+		`(sum(count_over_time(@gone [5m])) or vector(0)) == 0`,
+		`sum(count_over_time(@billing [1d])) unless sum(count_over_time(@billing [5m]))`,
+		`sum(count_over_time(@shop [5m])) > 99 unless sum(count_over_time(@maintenance [5m]))`,
+		`sum by (zone) (rate(@shop [5m])) / sum(rate(@shop [5m])) > 2`,
+	} {
+		got := s.audit(expr)
+		assert.Empty(t, got.Unchecked, expr)
+		assert.Empty(t, got.Warnings, expr)
+	}
+}
+
+func TestAuditReportsFacts(t *testing.T) {
+	got := released(t, limits.DefaultLimits()).audit(`max_over_time(@shop | json | unwrap took_ms [5m]) > 1000`)
+	require.Equal(t, []string{
+		`{service_name="shop"} selects 2 streams of shop.`,
+		`The last line is from 2026-03-14 08:50 UTC (10m ago).`,
+		`The highest value in the last day was 20, at 2026-03-13 13:00 UTC (20h ago). The threshold is > 1000.`,
+	}, got.Facts)
+}
+
+func TestAuditObeysLimits(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 3
+	lim.BlockedQueries = []limits.BlockedQuery{{Pattern: ".*shpo.*", Regex: true}}
+	s := released(t, lim)
+
+	got := s.audit(`@shpo |= "panic"`)
+	require.NotEmpty(t, got.Unchecked)
+	require.Empty(t, got.Warnings)
+	require.Empty(t, got.Facts)
+
+	got = s.audit(`sum by (waiters) (count_over_time(@shop | json [5m])) > 0`)
+	require.Regexp(t, "failed in the last day.*series", got.Warnings)
+}
+
+func TestNeverFires(t *testing.T) {
+	expand := strings.NewReplacer("A", `count_over_time({app="a"} [5m])`, "B", `rate({app="b"} [5m])`).Replace
+	for _, expr := range []string{
+		`A == 0`, `sum by (host) (A) < 1`, `0 >= sum(A)`, `count(A) == 0`, `B < 0.001`, `A == 0 and A > 5`,
+		`sum(A) / sum(B) == 0`, `sum by (host) (A) / sum(A) > 1`, `A / B > 1`, `sum by (host) (A) > vector(1)`,
+		`sum by (host) (A) and on (host) sum(B)`, `sum by (app) (A) / sum by (app) (B)`,
+	} {
+		assert.NotEmpty(t, NeverFires(expand(expr)), expr)
+	}
+	for _, expr := range []string{
+		`A < 2`, `A <= 1`, `A == 1`, `B < 1`, `A == bool 0`, `(sum(A) or vector(0)) == 0`, `sum(A) - sum(B) == 0`,
+		`A == 0 or absent(A)`, `A unless A == 0`, `stddev(A) == 0`, `A / ignoring (app) B`, `sum(A) / sum(B) < 0.5`,
+		`sum by (host) (A) / on () group_left sum(A)`, `sum by (host) (A) unless sum(B)`, `sum(A) > vector(1)`,
+		`sum by (host) (A) / scalar(sum(A))`, `sum_over_time({app="a"} | unwrap n [5m]) == 0`, `invalid(`,
+	} {
+		assert.Empty(t, NeverFires(expand(expr)), expr)
+	}
+}
