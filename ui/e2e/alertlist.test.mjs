@@ -107,6 +107,27 @@ test('the notice goes when notifications arrive', async () => {
   assert.equal(await page.getByRole('alert').count(), 0);
 });
 
+test('one click tells a rule that cannot fire from a quiet one', async () => {
+  const count = (service) => `sum(count_over_time({service_name="${service}"} |= "panic" [5m])) > 0`;
+  const rules = [
+    { alert: 'Misspelt', expr: count('paymnets') },
+    { alert: 'Quiet', expr: count('payments') },
+    { alert: 'Exempt', expr: count('paymnets'), annotations: { audit: 'skip' } },
+  ];
+  await fetch(`${store}/loki/api/v1/rules/alerts`, {
+    method: 'POST',
+    body: JSON.stringify({ name: 'audited', rules }),
+  });
+  await open(page, 'alerts');
+  const state = (name) => page.locator('#rules tr', { hasText: name }).first().locator('.state');
+  await state('Quiet').waitFor();
+  await page.getByRole('button', { name: 'Check rules' }).click();
+  await page.getByText('Did you mean service_name="payments"?').waitFor();
+  await page.getByText('selects 1 stream of payments').waitFor();
+  const states = await Promise.all(rules.map(({ alert }) => state(alert).textContent()));
+  assert.deepEqual(states, ['warning', 'inactive', 'inactive']);
+});
+
 test('rules that cannot be read are not shown as no rules', async () => {
   const json = { data: { groups: [] }, warnings: ['rules cannot be read: HTTP 403'] };
   await page.route(/prometheus\/api\/v1\/rules/, (route) => route.fulfill({ json }));

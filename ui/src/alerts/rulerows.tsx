@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Name } from '../parts';
+import { type Audit, factsOf } from '../saved/audit';
 import { durationMs } from '../saved/rule';
 import { useTestAlert } from '../saved/testalert';
 import { withTypedSearches } from '../search/refine';
@@ -19,11 +20,13 @@ interface Props {
   group: string;
   // index is the position of the rule in its group.
   index: number;
+  // found is set once the user has had the rule checked.
+  found?: Audit;
   // children are the buttons that change the rule.
   children: ComponentChildren;
 }
 
-export function RuleRows({ rule, namespace, group, index, children }: Props) {
+export function RuleRows({ rule, namespace, group, index, found, children }: Props) {
   const features = useFeatures();
   const alertmanager = rule.type === 'alerting' && features?.alertmanager_url;
   const test = useTestAlert(namespace, group, index + 1);
@@ -59,7 +62,7 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
     <>
       <tr>
         <td>
-          <State state={stateOf(rule)} />
+          <State state={stateOf(rule, found)} />
         </td>
         <td title={`${namespace} / ${group} / ${name}`}>
           <b>
@@ -107,6 +110,8 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
       {rule.lastError && rule.state === 'firing' && under('Its alerts keep firing until an evaluation succeeds.')}
       {missed.length > 0 && under(<div class="history">Not delivered: {missed.map(incidentLink)}</div>, 'doubt')}
       {rule.warning && under(`Warning: ${rule.warning}.`, 'doubt')}
+      {found?.warnings.map((warning) => under(warning, 'doubt'))}
+      {found && under(factsOf(found), 'quiet')}
       {wholeHistory && under(<div class="history">Fired before: {earlier.map(incidentLink)}</div>)}
     </>
   );

@@ -1,15 +1,16 @@
 // The table of rules, the most urgent first.
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Notice } from '../parts';
+import { type Audit, audit } from '../saved/audit';
 import { openAlert } from '../saved/openalert';
 import { changeRule, type ListedRule, ruleName, whyReadOnly } from '../saved/rulestore';
 import { loadHistory } from '../store';
 import { ago, never } from '../time';
 import { seconds } from '../units';
 import { RuleRows } from './rulerows';
-import { looks, type Rules, stateOf, urgency } from './status';
+import { looks, type RuleStatus, type Rules, stateOf, urgency } from './status';
 
 const preview = { from: 'now-6h', to: 'now' };
 
@@ -43,16 +44,40 @@ function evaluationText({ groups }: Rules): string {
   return others.length ? last : `${last}, interval ${seconds(interval)}`;
 }
 
+const isExempt = ({ annotations, labels }: RuleStatus) => annotations?.audit === 'skip' || labels?.audit === 'skip';
+
+// useAudits checks all rules on request, one after the other. The results are kept by query, so an edit drops its own.
+function useAudits({ groups }: Rules) {
+  const [audits, setAudits] = useState<Record<string, Audit>>({});
+  const [progress, setProgress] = useState('');
+  const stop = useRef(new AbortController()).current;
+  useEffect(() => () => stop.abort(), []);
+  const checkAll = async () => {
+    const queries = new Set(groups.flatMap(({ rules }) => rules.flatMap((rule) => (isExempt(rule) ? [] : rule.query))));
+    const found: Record<string, Audit> = {};
+    for (const [i, query] of [...queries].entries()) {
+      setProgress(`Checking ${i + 1} of ${queries.size}…`);
+      found[query] = await audit(query, stop.signal);
+      setAudits({ ...found });
+    }
+    setProgress('');
+  };
+  // The checks fail only when the page is left.
+  return { audits, progress, check: () => progress || checkAll().catch(() => undefined) };
+}
+
 export function RulesPart({ rules }: { rules: Rules }) {
   const [only, setOnly] = useState('');
   const [error, setError] = useState('');
   const features = useFeatures();
+  const { audits, progress, check } = useAudits(rules);
   const rows = rules.groups.flatMap(({ file: namespace, name: group, rules: all }) =>
     all.map((rule, index) => {
       // Rules of a group may share a name, so the place counts.
       const listed = rules.stored?.filter((s) => s.namespace === namespace && s.group === group)[index];
       const stored = listed && ruleName(listed.rule) === rule.name ? listed : undefined;
-      return { namespace, group, rule, index, state: stateOf(rule), stored };
+      const found = isExempt(rule) ? undefined : audits[rule.query];
+      return { namespace, group, rule, index, found, state: stateOf(rule, found), stored };
     }),
   );
   rows.sort((a, b) => urgency(a.state) - urgency(b.state));
@@ -75,6 +100,11 @@ export function RulesPart({ rules }: { rules: Rules }) {
                 </option>
               ))}
           </select>
+        )}
+        {rows.length > 0 && (
+          <button type="button" class="b quiet" onClick={check}>
+            {progress || 'Check rules'}
+          </button>
         )}
         {features && !whyReadOnly(features) && (
           <button type="button" class="b quiet" onClick={create}>

@@ -3,6 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { json, type Labels } from '../api';
 import { loadFeatures } from '../features';
 import { orNone, usePoll } from '../operate/poll';
+import type { Audit } from '../saved/audit';
 import { type Meaning, unexplained } from '../saved/meaning';
 import { type ListedRule, listRules, rulesChanged, whyReadOnly } from '../saved/rulestore';
 import { type Alert, wasUndelivered } from './firing';
@@ -25,6 +26,7 @@ export interface RuleStatus {
   health: string;
   state?: string;
   labels?: Labels;
+  annotations?: Labels;
   // duration is the pending period in seconds.
   duration?: number;
   lastError?: string;
@@ -87,15 +89,20 @@ export const looks: Record<string, string> = {
   failing: 'bad',
   firing: 'bad',
   pending: 'odd',
+  warning: 'odd',
+  unchecked: '',
   inactive: 'good',
   recording: 'good',
 };
 
 export const urgency = (state: string) => Object.keys(looks).indexOf(state);
 
-export function stateOf(rule: RuleStatus): string {
+export function stateOf(rule: RuleStatus, found?: Audit): string {
   if (rule.health === 'err') return 'failing';
-  return rule.type === 'recording' ? 'recording' : (rule.state ?? 'inactive');
+  const state = rule.type === 'recording' ? 'recording' : (rule.state ?? 'inactive');
+  if (looks[state] !== 'good') return state;
+  if (found?.warnings.length) return 'warning';
+  return found?.unchecked ? 'unchecked' : state;
 }
 
 // alertsState says in a few words what is most urgent, and how that looks.

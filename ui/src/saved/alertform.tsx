@@ -12,6 +12,7 @@ import { withWorseLevels } from '../search/refine';
 import { nameText } from '../search/write';
 import { niceStep, resolveRange, untilNow } from '../time';
 import { Trial } from './alerttrial';
+import { Findings } from './audit';
 import { copy } from './copy';
 import { asFile } from './export';
 import { GroupBy, useLabels } from './groupby';
@@ -267,6 +268,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
               {rule && preview?.series && (
                 <Trial rule={rule} wait={details.wait} series={preview.series} start={start} end={end} step={step} />
               )}
+              {rule && <Findings expr={rule.expr} search={search} start={start} end={end} />}
               <LabelsInput labels={details.labels} set={(labels) => amend({ labels })} />
               <label>
                 Summary
