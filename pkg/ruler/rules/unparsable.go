@@ -73,7 +73,7 @@ func readingsOf(text string) (skipping, counting syntax.Expr, err error) {
 	counting, _ = syntax.Parse(text)
 	syntax.Walk(counting, func(e syntax.Expr) {
 		// A long stack trace must neither dilute the share of errors, nor push a series out of a ranking.
-		if ratio, ok := e.(*syntax.BinaryExpr); ok && ratio.Op == "/" && skipsAlike(ratio) {
+		if ratio, ok := e.(*syntax.BinaryExpr); ok && isRatio(ratio) && skipsAlike(ratio) {
 			for _, r := range failingRanges(ratio) {
 				skipErrors(r)
 			}
@@ -111,6 +111,28 @@ func countErrors(r *syntax.RangeAggregation) {
 	} else {
 		skipErrors(r)
 	}
+}
+
+// isRatio reports whether an operation divides one aggregation by another, or compares them as a > 0.5 * b does.
+func isRatio(e *syntax.BinaryExpr) bool {
+	if syntax.IsScalar(e.Left) || syntax.IsScalar(e.Right) {
+		return false
+	}
+	return e.Op == "/" || (syntax.IsComparison(e.Op) && isProportional(e.Left) && isProportional(e.Right))
+}
+
+// isProportional reports whether an expression has no function, and uses numbers only as factors.
+func isProportional(expr syntax.Expr) bool {
+	proportional := true
+	syntax.Walk(expr, func(e syntax.Expr) {
+		if _, ok := e.(*syntax.Call); ok {
+			proportional = false
+		}
+		if b, ok := e.(*syntax.BinaryExpr); ok && b.Op != "*" && b.Op != "/" {
+			proportional = proportional && !syntax.IsScalar(b.Left) && !syntax.IsScalar(b.Right)
+		}
+	})
+	return proportional
 }
 
 // skipsAlike reports whether all aggregations of an expression parse the same streams over the same window.

@@ -45,6 +45,7 @@ func TestUnparsableLines(t *testing.T) {
 		`sum(sum_over_time(WEB | __error__!="JSONParserErr" | unwrap took[1m]))`: {"{}": "17"},
 		`topk(1, sum by (level) (count_over_time(WEB [1m])))`:                    {`{level="info"}`: "6"},
 		`sum(count_over_time(WEB | level="error" [1m])) / ALL > 0.3`:             {"{}": "0.4"},
+		`sum(count_over_time(WEB | level="error" [1m])) > 0.3 * ALL`:             {"{}": "4"},
 		`ALL < 200`: {"{}": "10"},
 		`sum(count_over_time(WEB | __error__!="" [1m])) and ALL`:            {"{}": "90"},
 		`sum by (__error__) (count_over_time(WEB [1m])) > 50 and on () ALL`: {`{__error__="JSONParserErr"}`: "90"},
@@ -52,6 +53,9 @@ func TestUnparsableLines(t *testing.T) {
 		`sum(count_over_time(WEB | level!="info" [1m])) > 4`:                {},
 
 		// Only the skipped lines would make these fire.
+		`ALL / 60 < 1`: {},
+		`ALL < sum(count_over_time(WEB | level="error" [1m])) + 20`:                                    {},
+		`(sum(rate(PLAIN | level="error" [1m])) or vector(0)) >= (sum(rate(PLAIN [1m])) or vector(0))`: {},
 		`ALL < 50`:                     {},
 		`absent_over_time(PLAIN [1m])`: {},
 		`absent_over_time(WEB | took="-" | unwrap took [1m])`:                             {},
