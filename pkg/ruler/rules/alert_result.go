@@ -71,11 +71,15 @@ func (r *alertResult) cutTo(limit int, active alerts) {
 // applyGaps returns nil if the result is complete. Otherwise it adds the firing alerts to those that were found, tells
 // all of them what the result lacks, and returns that as an *IncompleteError. order has the keys of found, in the order
 // of the samples.
-func (r *alertResult) applyGaps(active, found alerts, order []uint64, limit int) error {
+func (r *alertResult) applyGaps(active, found alerts, order []uint64, maxSeries, groupLimit int) error {
 	if len(r.warnings) == 0 {
 		return nil
 	}
 	active.keepFiring(found)
+	limit, setting := maxSeries, "max_query_series"
+	if groupLimit > 0 && (limit <= 0 || groupLimit < limit) {
+		limit, setting = groupLimit, "the limit of its group"
+	}
 	// Lines and series may be skipped for ever, and no alert is resolved meanwhile. So the newest ones have to wait.
 	if (r.skipped || r.cut) && limit > 0 && len(found) > limit {
 		for _, h := range slices.Backward(order) {
@@ -83,7 +87,7 @@ func (r *alertResult) applyGaps(active, found alerts, order []uint64, limit int)
 				delete(found, h)
 			}
 		}
-		r.warn(fmt.Sprintf("further alerts were skipped, because the rule has %d (max_query_series)", limit))
+		r.warn(fmt.Sprintf("further alerts were skipped, because the rule has %d (%s)", limit, setting))
 	}
 
 	err := &IncompleteError{Warnings: r.warnings}

@@ -85,3 +85,29 @@ func TestAlertsStayBoundedWhileLinesAreSkipped(t *testing.T) {
 	require.Contains(t, status[0].LastError, "further alerts were skipped")
 	require.Equal(t, "pipeline error in a line", status[1].LastError, "a recording rule skips nothing")
 }
+
+func TestGroupLimitHoldsWhileLinesAreSkipped(t *testing.T) {
+	const rules = `rules: [{alert: A, expr: 'sum by (customer) (count_over_time({app="web"} | json [1m]))'}]`
+	for _, c := range []struct {
+		limit, maxSeries int
+		firing, why      string
+	}{
+		{2, 3, "ab", "has 2 (the limit of its group)"},
+		{2, 0, "ab", "has 2 (the limit of its group)"},
+		{4, 3, "abc", "has 3 (max_query_series)"},
+	} {
+		b := newBench(t, fmt.Sprintf("groups: [{name: g, limit: %d, %s}]", c.limit, rules))
+		b.e.opts.MaxSeries = func() int { return c.maxSeries }
+		for i, sample := range customers("abcdef") {
+			query := func(_ context.Context, text string, _ time.Time) ([]Sample, error) {
+				if !strings.Contains(text, errorLabel) {
+					return nil, engine.ErrPipeline
+				}
+				return []Sample{sample}, nil
+			}
+			b.e.Eval(t.Context(), epoch.Add(time.Duration(i)*time.Minute), query)
+		}
+		require.Equal(t, c.firing, b.firing())
+		require.Contains(t, b.e.Status("").Rules[0].LastError, c.why)
+	}
+}

@@ -79,6 +79,8 @@ type Evaluator struct {
 	interval time.Duration
 	opts     Options
 	rules    []*ruleState
+	// alertingRules is the number of rules that are not recording rules.
+	alertingRules int
 	// lines serves the templates of the evaluation under way.
 	lines *lineFinder
 
@@ -124,6 +126,9 @@ func NewEvaluator(g Group, opts Options) *Evaluator {
 			}
 		}
 		e.rules = append(e.rules, st)
+		if r.Alert != "" {
+			e.alertingRules++
+		}
 	}
 	return e
 }
@@ -223,6 +228,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	e.mu.Lock()
 	result.cutTo(maxSeries, st.active)
 	e.mu.Unlock()
+	e.lines.grantShare(e.interval, e.alertingRules)
 	found := make(alerts, len(result.samples))
 	var order []uint64
 	b := labels.NewBuilder(labels.EmptyLabels())
@@ -257,7 +263,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	err = result.applyGaps(st.active, found, order, maxSeries)
+	err = result.applyGaps(st.active, found, order, maxSeries, e.group.Limit)
 	if st.skipping = ""; result.skipped {
 		st.skipping = result.expr.String()
 	}

@@ -22,7 +22,7 @@ const (
 	// maxLines is the most lines that a template gets from one call.
 	maxLines = 50
 	// maxLookups and maxLookupTime bound the lookups of lines in one evaluation of a group. They also end after half of
-	// the group's interval. Templates get no lines after that.
+	// the group's interval. After that, a rule gets only the lines of its share: see grantShare.
 	maxLookups    = 200
 	maxLookupTime = 5 * time.Second
 )
@@ -68,6 +68,15 @@ func newLineFinder(logs LogsFunc, query QueryFunc, interval time.Duration) *line
 		left:      min(maxLookupTime, interval/2),
 		evaluated: map[string]evaluated{},
 	}
+}
+
+// grantShare makes sure that the next rule has its share of the lookups and of the time, even if earlier rules have
+// used them up. Nothing is held back from those, because most rules have no alerts and need no share. All shares
+// together take at most a quarter of the interval, so that the evaluation still ends before the next one.
+func (f *lineFinder) grantShare(interval time.Duration, rules int) {
+	f.lookups = min(f.lookups, maxLookups-max(1, maxLookups/rules))
+	f.left = max(f.left, min(maxLookupTime, interval/4)/time.Duration(rules))
+	maps.DeleteFunc(f.evaluated, func(_ string, e evaluated) bool { return errors.Is(e.err, errLookups) })
 }
 
 // lookup runs a query, if the evaluation has lookups and time left.

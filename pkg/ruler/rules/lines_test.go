@@ -236,6 +236,33 @@ func TestLookupsDoNotHoldUpAlerts(t *testing.T) {
 	})
 }
 
+func TestRuleHasLinesAfterOneWithManyAlerts(t *testing.T) {
+	const rule = `{alert: %s, expr: 'count_over_time({app=~".+"}[1m])', annotations: {text: '{{ lines 1 | len }}'}}`
+	for _, perLookup := range []time.Duration{0, 100 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t, fmt.Sprintf("groups: [{name: g, rules: ["+rule+", "+rule+"]}]", "First", "Second"))
+			for i := range 2 * maxLookups {
+				b.vector = append(b.vector, Sample{Labels: labels.FromStrings("app", fmt.Sprint(i))})
+			}
+			b.e.opts.Logs = func(context.Context, engine.LogRequest) (engine.Result, error) {
+				time.Sleep(perLookup)
+				return engine.Result{Value: engine.Streams{{Entries: []engine.LogEntry{{}}}}}, nil
+			}
+			quoting := map[string]int{}
+			for _, a := range b.at(0).Alerts {
+				if a.Annotations.Get("text") == "1" {
+					quoting[a.Labels.Get(labels.AlertName)]++
+				}
+			}
+			alone := maxLookups
+			if perLookup > 0 {
+				alone = int(maxLookupTime / perLookup)
+			}
+			require.Equal(t, map[string]int{"First": alone, "Second": alone / 2}, quoting)
+		})
+	}
+}
+
 func TestLinesAreNoLabels(t *testing.T) {
 	_, errs := ParseFile([]byte(strings.Replace(ruleWith(`vector(1)`, `{{ lines 1 }}`), "annotations", "labels", 1)))
 	require.Len(t, errs, 1)
