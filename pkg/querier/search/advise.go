@@ -76,7 +76,9 @@ func (a *adviser) advisePart(p part, taken ...string) {
 	a.part = &p
 	a.checkedDurations = false
 	a.selector = p.selector
-	if !a.adviseNodes(p.nodes) || !a.adviseFilters(p.filters) {
+	findsLines := a.adviseNodes(p.nodes) && a.adviseFilters(p.filters)
+	a.checkPercentages(&p)
+	if !findsLines {
 		return
 	}
 	a.checkFields(&p, taken)
@@ -89,9 +91,10 @@ func (a *adviser) advisePart(p part, taken ...string) {
 	}
 }
 
+func hasSubsearch(n *searchexpr.Node) bool { return searchexpr.SubsearchesIn(n) != nil }
+
 // adviseNodes checks the nodes without a subsearch. It reports false if they are known to find no line.
 func (a *adviser) adviseNodes(nodes []*searchexpr.Node) bool {
-	hasSubsearch := func(n *searchexpr.Node) bool { return searchexpr.SubsearchesIn(n) != nil }
 	nodes = slices.DeleteFunc(slices.Clone(nodes), hasSubsearch)
 	a.search = &searchexpr.Search{Text: a.parsed.search.Text, Nodes: nodes}
 	if len(a.search.Nodes) == 0 && a.selector == "" {

@@ -142,6 +142,25 @@ func (t *tableQueries) rank(i int) int {
 	return 2
 }
 
+// rankOf ranks comparison k of a step. An OR may have the value of any of its members, and its notification cannot say
+// of which. So it ranks just below its lowest member. But unless it only counts, it outranks a minimum of lines.
+func (t *tableQueries) rankOf(step *searchexpr.Step, k int) int {
+	if !step.Any {
+		return 2 * t.rank(step.Where[k].Column-len(t.By))
+	}
+	rank, onlyCounts := math.MaxInt, true
+	for i := range step.Where {
+		if column := step.Where[i].Column - len(t.By); column >= 0 { // passing refuses the others.
+			rank = min(rank, 2*t.rank(column)-1)
+			onlyCounts = onlyCounts && t.isCount(column)
+		}
+	}
+	if onlyCounts {
+		return rank
+	}
+	return max(rank, 1)
+}
+
 // withZeros gives a count a series for each row.
 func (t *tableQueries) withZeros(count syntax.SampleExpr) syntax.SampleExpr {
 	switch {
@@ -241,7 +260,7 @@ func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, err
 // value is that of the first one that holds.
 func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExpr, _ error) {
 	var all []syntax.SampleExpr
-	lead, leadRank := -1, 0
+	lead, leadRank := -1, math.MinInt
 	for _, step := range steps {
 		for k := range step.Where {
 			test, err := t.passing(&step.Where[k])
@@ -255,7 +274,7 @@ func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExp
 			}
 			_, op, _ := conditionOf(test)
 			mayLead := !t.formerValue || (op != "" && !step.Any)
-			if rank := t.rank(step.Where[k].Column - len(t.By)); mayLead && rank >= leadRank {
+			if rank := t.rankOf(&step, k); mayLead && rank >= leadRank {
 				lead, leadRank = len(all)-1, rank
 			}
 		}

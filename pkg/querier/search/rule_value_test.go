@@ -26,6 +26,11 @@ func TestAlertHasTheValueThatMadeItFire(t *testing.T) {
 
 		"n>=20 | where failed>5% OR slow>5s": {"7", "share at most 5 % and max duration at most 5s over 1h"},
 		"failed>9% OR slow>1s | where n>=20": {"2", "share at most 9 % and max duration at most 1s over 1h"},
+
+		"n>=20 | where n>900 OR failed>5%":        {"7", "at most 900 lines and share at most 5 % over 1h"},
+		"slow>1s | where n>10 OR failed>5%":       {"2", "at most 1s over 1h"},
+		"failed>5% | where slow>1ms OR n>1000":    {"7", "at most 5 % over 1h"},
+		"failed>5% | where slow>1ms OR failed>9%": {"7", "at most 5 % over 1h"},
 	} {
 		for _, by := range []string{"", " by user"} {
 			m := s.rule(RuleForm{Query: table + by + " | where " + where, Window: "1h"}, "")
@@ -66,11 +71,18 @@ func TestPercentageOfAColumnThatIsNoFraction(t *testing.T) {
 		"max(disk_pct) as x by node | where x>90%":            true,
 		"count() by cpu | where cpu>90%":                      true,
 		"max(cpu) as x by node | where x>90":                  false,
+		"max(cpu) if (idle) as x | where x>90%":               false,
+		"count() as x | where x>90%":                          true,
 		"max(part) as x by node | where x>90%":                false,
 		"share(busy) as x, max(cpu) by node | where x>90%":    false,
 		"share(disk_pct>0.4) as percent | where percent>=90%": false,
 	} {
-		notes := fmt.Sprint(s.notes("* | stats " + pipes))
-		assert.Equal(t, hasNote, strings.Contains(notes, "90% means 0.9"), "%s: %s", pipes, notes)
+		text := "* | stats " + pipes
+		var ofRule Advice
+		s.parse(text).Advise(s.ctx, s.querier, s.interval, &ofRule)
+		for _, notes := range [][]string{s.notes(text), ofRule.Notes} {
+			found := strings.Count(fmt.Sprint(notes), "90% means 0.9")
+			assert.Equal(t, map[bool]int{true: 1}[hasNote], found, "%s: %s", pipes, notes)
+		}
 	}
 }
