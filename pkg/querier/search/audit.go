@@ -69,9 +69,10 @@ func AuditRule(ctx context.Context, s AuditStore, text string, now time.Time) (A
 	if !ok {
 		return Audit{}, refusal("expected a metric query, but this is a log query")
 	}
-	week := model.Interval{Start: now.Add(-auditedTime).UnixNano(), End: now.UnixNano()}
+	oldest, err := s.OldestVisible(ctx)
+	week := model.Interval{Start: max(oldest, now.Add(-auditedTime).UnixNano()), End: now.UnixNano()}
 	a := &auditor{
-		lookups: lookups{querier: s, interval: week},
+		lookups: lookups{querier: s, interval: week, err: err},
 		store:   s,
 		user:    ctx,
 		out:     Audit{Facts: []string{}, Warnings: []string{}},
@@ -115,6 +116,22 @@ func (a *auditor) warn(format string, args ...any) { a.add(&a.out.Warnings, form
 // when writes a past time.
 func (a *auditor) when(at int64) string {
 	return fmt.Sprintf("%s (%s ago)", time.Unix(0, at).UTC().Format("2006-01-02 15:04 UTC"), roughly(a.interval.End-at))
+}
+
+// sees reports whether max_query_lookback shows a time before now. The limit has its own clock, hence the margin.
+func (a *auditor) sees(length time.Duration) bool {
+	return a.interval.End-a.interval.Start >= int64(length-time.Minute)
+}
+
+// period names auditedTime or replayedTime, or the part of it that is visible.
+func (a *auditor) period(length time.Duration) string {
+	switch {
+	case !a.sees(length):
+		return "the last " + roughly(a.interval.End-a.interval.Start) + " (max_query_lookback)"
+	case length == replayedTime:
+		return "the last day"
+	}
+	return "the last week"
 }
 
 func roughly(nanos int64) string {
@@ -162,11 +179,11 @@ func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bo
 		selector = "It"
 	}
 	if len(streams) == 0 {
-		a.fact("%s selects no stream in the last week.", selector)
+		a.fact("%s selects no stream in %s.", selector, a.period(auditedTime))
 	} else {
 		a.fact("%s selects %s.", selector, describeStreams(streams))
 		if last := a.lastLine(r.Query); last == 0 {
-			a.fact("There is no line%s in the last week.", describeFilters(r.Query))
+			a.fact("There is no line%s in %s.", describeFilters(r.Query), a.period(auditedTime))
 		} else {
 			a.fact("The last line%s is from %s.", describeFilters(r.Query), a.when(last))
 		}
@@ -240,7 +257,7 @@ func (a *auditor) checkUnits(query *syntax.LogQuery) {
 }
 
 func hasUnit(t searchexpr.Test) bool {
-	return t.Bounds != nil && t.Bounds[len(t.Bounds)-1].Unit != searchexpr.Plain
+	return len(t.Bounds) > 0 && t.Bounds[len(t.Bounds)-1].Unit != searchexpr.Plain
 }
 
 // adviser returns an adviser for terms that continue a query.
@@ -301,10 +318,11 @@ func isCondition(expr syntax.SampleExpr) bool {
 
 // extreme returns the highest or the lowest point of an aggregation over the last day, or nil if it has no point.
 func (a *auditor) extreme(op string, of syntax.SampleExpr) (best *engine.Point, failure error) {
+	const leastStep = 10 * time.Second // A day of these stays below the 11,000 points of a query.
 	step := auditStep
 	syntax.Walk(of, func(e syntax.Expr) {
 		if r, ok := e.(*syntax.RangeAggregation); ok {
-			step = min(step, max(r.Range, time.Minute))
+			step = min(step, max(r.Range, leastStep))
 		}
 	})
 	// A step in the future would see too few lines.
@@ -329,6 +347,7 @@ func (a *auditor) replay(text string, expr syntax.SampleExpr) (hasValues bool, f
 	if syntax.IsScalar(expr) {
 		return true, nil
 	}
+	day := a.period(replayedTime)
 	head := chain(chain(expr, "unless")[0], "and")[0]
 	if value, op, limit := comparisonOf(head); op != "" {
 		word, aggregate := "highest", syntax.OpMax
@@ -341,9 +360,9 @@ func (a *auditor) replay(text string, expr syntax.SampleExpr) (hasValues bool, f
 		}
 		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
 		if hasValues = best != nil; hasValues {
-			a.fact("The %s value in the last day was %.6g, at %s. %s", word, best.V, a.when(best.T*1e6), condition)
+			a.fact("The %s value in %s was %.6g, at %s. %s", word, day, best.V, a.when(best.T*1e6), condition)
 		} else {
-			a.fact("It had no value in the last day. %s", condition)
+			a.fact("It had no value in %s. %s", day, condition)
 		}
 		// Without other conditions, a rule that stays clear of its threshold has no series to count.
 		if head == expr && (!hasValues || op != "==" && !holdsFor(best.V, op, limit)) {
@@ -354,11 +373,11 @@ func (a *auditor) replay(text string, expr syntax.SampleExpr) (hasValues bool, f
 	most, failure := a.extreme(syntax.OpCount, expr)
 	if most == nil {
 		if failure == nil {
-			a.fact("Its result was empty throughout the last day.")
+			a.fact("Its result was empty throughout %s.", day)
 		}
 		return hasValues && head == expr, failure
 	}
-	a.fact("Its result had up to %s series in the last day, at %s.", decimal(most.V), a.when(most.T*1e6))
+	a.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), day, a.when(most.T*1e6))
 	_, failure = a.evaluate(text, expr, most.T*1e6)
 	return true, failure
 }

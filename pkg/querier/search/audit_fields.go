@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/didyoumean"
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
@@ -93,7 +92,8 @@ func needsOfNode(n *searchexpr.Node) (needs [][]need) {
 		return nil
 	}
 	if isField(n.Term) {
-		return [][]need{{{name: n.Term.Typed, isSearched: true}}}
+		isNumber := slices.ContainsFunc(n.Term.Tests, func(t searchexpr.Test) bool { return len(t.Bounds) > 0 })
+		return [][]need{{{name: n.Term.Typed, isSearched: true, isNumber: isNumber}}}
 	}
 	for i, child := range n.Children {
 		if n.Or && i > 0 {
@@ -181,36 +181,44 @@ func (a *auditor) checkNeed(reaching *syntax.LogQuery, n need) (isMet bool, warn
 		return warning == "", warning
 	}
 
+	week := a.period(auditedTime)
 	sample := a.newest(reaching, sampleLines)
-	if n.isNumber {
-		for _, stream := range a.newest(a.having(reaching, need{name: n.name}), 1) {
-			return false, noNumber(n, stream.Labels.Get(n.name))
-		}
+	if cure := a.noNumber(reaching, n); cure != "" {
+		return false, fmt.Sprintf("In %s, %s never has a number that the rule can read. %s", week, n.name, cure)
 	}
 	var cure string
-	if lastOfAll == 0 {
+	// If the stages produce the field with other values, its numbers may be in lines that are yet to come.
+	if lastOfAll == 0 && a.noNumber(unfiltered, n) == "" {
 		cure = a.explainMissing(reaching, n, sample)
 	}
 	field, _ := fieldOf(reaching, n)
 	switch {
 	case n.isUnwrapped && len(sample) > 0:
-		return false, fmt.Sprintf("In the last week, no line that reaches unwrap has a number in %s. %s",
-			field, cmp.Or(cure, "Check the name, and the stages that should produce it."))
+		return false, fmt.Sprintf("In %s, no line that reaches unwrap has a number in %s. %s",
+			week, field, cmp.Or(cure, "Check the name, and the stages that should produce it."))
 	case cure != "":
-		return false, fmt.Sprintf("The rule's stages have not produced %s in the last week. %s", field, cure)
+		return false, fmt.Sprintf("The rule's stages have not produced %s in %s. %s", field, week, cure)
 	}
 	return false, ""
 }
 
-func noNumber(n need, value string) string {
+// noNumber is for lines that lack a needed number. It returns the cure if they have the field with another value.
+func (a *auditor) noNumber(lines *syntax.LogQuery, n need) string {
+	if !n.isNumber || n.isSearched {
+		return ""
+	}
+	newest := a.newest(a.having(lines, need{name: n.name}), 1)
+	if len(newest) == 0 {
+		return ""
+	}
+	value := newest[0].Labels.Get(n.name)
 	cure := "Extract only the number, or choose another field."
 	if _, err := syntax.ParseSeconds(value); err == nil && n.conversion == "" {
 		cure = fmt.Sprintf("It is a duration: use unwrap duration(%s), or compare it with a duration.", n.name)
 	} else if _, err := conversions[""].parse(value); err == nil {
 		cure = "It has no unit: use it as a plain number."
 	}
-	return fmt.Sprintf("In the last week, %s never has a number that the rule can read, only values such as %q. %s",
-		n.name, truncate.Prefix(value, 40), cure)
+	return fmt.Sprintf("It has values such as %q. %s", truncate.Prefix(value, 40), cure)
 }
 
 // checkStopped returns a warning if some lines had a field from their start until the time last, and have gone on
@@ -237,7 +245,10 @@ func (a *auditor) checkStopped(lines *syntax.LogQuery, n need, last int64) strin
 
 	since := *a // The warning is right without this hint.
 	since.interval.Start = last + 1
-	cure := since.explainMissing(lines, n, since.newest(lines, sampleLines))
+	cure := since.noNumber(lines, n)
+	if cure == "" {
+		cure = since.explainMissing(lines, n, since.newest(lines, sampleLines))
+	}
 	field, _ := fieldOf(lines, n)
 	return fmt.Sprintf("The lines go on, but the rule has not found %s in them since %s. %s", field, a.when(last),
 		cmp.Or(cure, "Check whether a release has renamed the field or changed the format."))
@@ -322,7 +333,7 @@ func (a *auditor) explainMissing(lines *syntax.LogQuery, n need, sample engine.S
 		if slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text.String(), word) }) {
 			return ""
 		}
-	} else if cure := a.findField(lines, &name, n.isSearched); cure != "" {
+	} else if cure := a.findField(lines, &name, n); cure != "" {
 		return cure
 	}
 	switch {
@@ -335,14 +346,14 @@ func (a *auditor) explainMissing(lines *syntax.LogQuery, n need, sample engine.S
 }
 
 // findField looks for a name, or a similar one, among the fields of all lines of some streams.
-func (a *auditor) findField(lines *syntax.LogQuery, name *searchexpr.Name, isSearched bool) (cure string) {
+func (a *auditor) findField(lines *syntax.LogQuery, name *searchexpr.Name, n need) (cure string) {
 	catalogue, _ := a.run(queryOf(lines.Matchers, nil), engine.CatalogueRequest{}).(engine.Catalogue)
 	for _, f := range catalogue.Fields {
 		switch {
-		case f.Name == name.Label && f.Source != "" && !isSearched:
+		case f.Name == name.Label && f.Source != "" && !n.isSearched:
 			return fmt.Sprintf("The lines have that field, and | %s extracts it.", f.Source)
 		case f.Name == name.Label:
-		case isSimilar(name.Label, f.Name), len(f.Path) > 1 && f.Path[len(f.Path)-1] == name.Label:
+		case isSimilar(name.Label, f.Name, n.isNumber), len(f.Path) > 1 && f.Path[len(f.Path)-1] == name.Label:
 			cure = cmp.Or(cure, "Did you mean "+f.Name+"?")
 		}
 	}
@@ -352,17 +363,16 @@ func (a *auditor) findField(lines *syntax.LogQuery, name *searchexpr.Name, isSea
 var (
 	nameWord = regexp.MustCompile(`[A-Z]?[a-z\d]+|[A-Z\d]+`)
 	// fillers are the words that two names of one field often differ in.
-	fillers = []string{
-		"http", "log", "code", "name", "text", "request", "req", "response", "res", "resp",
-		"s", "sec", "secs", "seconds", "ms", "millis", "us", "ns",
-	}
-	synonyms = strings.NewReplacer("severity", "level", "lvl", "level", "message", "msg")
+	fillers = []string{"http", "log", "code", "name", "text", "request", "req", "response", "res", "resp"}
+	// unitWords are fillers in the names of numbers only: timeout="true" does not mean timeout_ms.
+	unitWords = []string{"s", "sec", "secs", "seconds", "ms", "millis", "us", "ns"}
+	synonyms  = strings.NewReplacer("severity", "level", "lvl", "level", "message", "msg")
 	// errorField matches the names of fields that only errors have. A similar name, such as errors, is another field.
 	errorField = regexp.MustCompile(`(?i)^(err|exception|panic|fail|stack)`)
 )
 
 // isSimilar reports whether a name is likely meant as another one: they differ only in case, in fillers, or by typos.
-func isSimilar(name, other string) bool {
+func isSimilar(name, other string, isNumber bool) bool {
 	split := func(name string) []string {
 		words := nameWord.FindAllString(name, -1)
 		for i := range words {
@@ -374,10 +384,8 @@ func isSimilar(name, other string) bool {
 	if strings.Join(ours, "") == strings.Join(theirs, "") {
 		return true
 	}
-	isFiller := func(word string) bool { return slices.Contains(fillers, word) }
-	isTypo := func(x, y string) bool {
-		return x == y || len(x) > 2 && x[0] == y[0] && !strings.ContainsAny(x, "0123456789") &&
-			didyoumean.Nearest(x, y) != ""
+	isFiller := func(word string) bool {
+		return slices.Contains(fillers, word) || isNumber && slices.Contains(unitWords, word)
 	}
 	if errorField.MatchString(name) {
 		return len(ours) > 1 && slices.EqualFunc(ours, theirs, isTypo)
@@ -387,4 +395,20 @@ func isSimilar(name, other string) bool {
 	}
 	ours, theirs = slices.DeleteFunc(ours, isFiller), slices.DeleteFunc(theirs, isFiller)
 	return len(ours) > 0 && slices.Equal(ours, theirs)
+}
+
+// isTypo reports whether two words differ at most in case and in one letter, or one swap, after the first letter. Two
+// edits already make another word, such as region of reason, and so does another digit.
+func isTypo(word, other string) bool {
+	x, y := strings.ToLower(word), strings.ToLower(other)
+	if len(x) < 3 || !strings.HasPrefix(y, x[:1]) || strings.ContainsAny(x, "0123456789") {
+		return x == y
+	}
+	for x != "" && y != "" && x[0] == y[0] {
+		x, y = x[1:], y[1:]
+	}
+	for x != "" && y != "" && x[len(x)-1] == y[len(y)-1] {
+		x, y = x[:len(x)-1], y[:len(y)-1]
+	}
+	return len(x) <= 1 && len(y) <= 1 || len(x) == 2 && y == x[1:]+x[:1]
 }

@@ -36,7 +36,15 @@ var (
 	troubleValue = regexp.MustCompile(
 		`(?i)^\W*(\(\?i\))?\W*(stderr|err|errors?|warn|warning|crit|critical|fatal|panic|emerg|fail|failed|failure|` +
 			`denied|blocked|rejected|5[\d.x]{2})($|[|).])|[/_.-]errors?([._]log)?$`)
+	// sourceName matches labels that say which service writes a stream, or where it runs.
+	sourceName = regexp.MustCompile(`(?i)(^|_)(service|app|job|source|unit|deployment|container|pod|namespace|` +
+		`cluster|env|environment|region|host|hostname|instance|node)($|_)`)
 )
+
+// namesSource reports whether a matcher says who writes the lines, as opposed to what they are about.
+func namesSource(m *labels.Matcher) bool {
+	return !m.Matches("") && (slices.Contains(searchexpr.ServiceLabels, m.Name) || sourceName.MatchString(m.Name))
+}
 
 func awaitsTrouble(m *labels.Matcher) bool {
 	return !m.Matches("") && (troubleName.MatchString(m.Name) || troubleValue.MatchString(m.Value))
@@ -106,6 +114,15 @@ func describeStreams(streams []labels.Labels) string {
 // in which fields can be checked.
 func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop bool) bool {
 	usual := slices.DeleteFunc(slices.Clone(matchers), awaitsTrouble)
+	if !hasStreams && slices.ContainsFunc(usual, namesSource) {
+		// Any other label may wait for its event, as event="crash" does.
+		usual = slices.DeleteFunc(usual, func(m *labels.Matcher) bool { return !namesSource(m) })
+	}
+	for _, m := range matchers {
+		if !slices.Contains(usual, m) && !m.Matches("") && a.warnOfLabel(usual, m) {
+			return false
+		}
+	}
 	if len(usual) < len(matchers) && !slices.ContainsFunc(usual, syntax.IsSelective) {
 		return hasStreams
 	}
@@ -113,7 +130,10 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 	lines := queryOf(usual, nil)
 	last := a.lastLine(lines)
 	if last == 0 {
-		a.warn("%s matches no stream in the last week. %s", selector, a.explainSelector(usual))
+		// Less than a week may hide the last run of a job.
+		if cure, isNear := a.explainSelector(usual); isNear || a.sees(auditedTime) {
+			a.warn("%s matches no stream in %s. %s", selector, a.period(auditedTime), cure)
+		}
 		return false
 	}
 	if a.interval.End-last < leastSilence || mayStop {
@@ -129,8 +149,47 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 	return false
 }
 
-// explainSelector names the first matcher that leaves no stream, and what it may have meant.
-func (a *auditor) explainSelector(matchers []*labels.Matcher) string {
+// warnOfLabel checks a matcher that may only wait for trouble. The evidence of a mistake is that the usual streams have
+// a similar value instead of its value, or a similar label instead of its label.
+func (a *auditor) warnOfLabel(usual []*labels.Matcher, m *labels.Matcher) bool {
+	selector := truncate.Short(Selector(append(slices.Clone(usual), m)))
+	valuesOf := func(name string) []string { return a.within(queryOf(usual, nil)).labelValues(name) }
+	values := valuesOf(m.Name)
+	for _, value := range values {
+		isLongForm := strings.HasPrefix(value, m.Value) && troubleValue.MatchString(value) // As warning is of warn.
+		isNear := isTypo(m.Value, value) || isLongForm || slices.Contains(strings.Split(value, "-"), m.Value)
+		if isNear && m.Type == labels.MatchEqual && !slices.Contains(values, m.Value) {
+			a.warn("%s matches no stream in %s. Did you mean %s=%q?", selector, a.period(auditedTime), m.Name, value)
+			return true
+		}
+	}
+
+	labelled := func(name string) *syntax.LogQuery {
+		return queryOf(append(slices.Clone(usual), labels.MustNewMatcher(labels.MatchNotEqual, name, "")), nil)
+	}
+	for _, name := range a.labelNames(usual) {
+		if name == m.Name || !isSimilar(m.Name, name, false) && !strings.HasSuffix(name, "_"+m.Name) {
+			continue
+		}
+		last := a.lastLine(labelled(m.Name))
+		if last == 0 && (isTypo(m.Name, name) || slices.ContainsFunc(valuesOf(name), m.Matches)) {
+			a.warn("%s matches no stream in %s. There is no label %s. Did you mean %s?",
+				selector, a.period(auditedTime), m.Name, name)
+			return true
+		}
+		// A new name begins where the old one ends, give or take a rollout.
+		if last != 0 && a.interval.End-last >= leastSilence &&
+			habitOf(a.counts(labelled(name), last-habitTime, a.interval.End)).first > last-leastSilence {
+			a.warn("%s cannot match new lines: they have had no label %s since %s. Was it renamed to %s?",
+				selector, m.Name, a.when(last), name)
+			return true
+		}
+	}
+	return false
+}
+
+// explainSelector names the first matcher that leaves no stream. isNear is set if it also names what was likely meant.
+func (a *auditor) explainSelector(matchers []*labels.Matcher) (_ string, isNear bool) {
 	const cure = "Correct the selector, or check the shipper."
 	for i, m := range matchers {
 		if i+1 < len(matchers) && len(a.series(matchers[:i+1])) > 0 {
@@ -138,17 +197,17 @@ func (a *auditor) explainSelector(matchers []*labels.Matcher) string {
 		}
 		values := a.within(queryOf(matchers[:i:i], nil)).labelValues(m.Name)
 		if near := nearest(m.Value, values); near != "" && m.Type == labels.MatchEqual {
-			return "Did you mean " + labels.MustNewMatcher(m.Type, m.Name, near).String() + "?"
+			return "Did you mean " + labels.MustNewMatcher(m.Type, m.Name, near).String() + "?", true
 		}
 		if len(values) > 0 {
-			return "The cause is " + truncate.Short(m.String()) + "." + someValues(values) + " " + cure
+			return "The cause is " + truncate.Short(m.String()) + "." + someValues(values) + " " + cure, false
 		}
 		if near := nearest(m.Name, a.labelNames(matchers[:i:i])); near != "" {
-			return "There is no label " + m.Name + ". Did you mean " + near + "?"
+			return "There is no label " + m.Name + ". Did you mean " + near + "?", true
 		}
-		return "There is no label " + m.Name + ". " + cure
+		return "There is no label " + m.Name + ". " + cure, false
 	}
-	return cure
+	return cure, false
 }
 
 // explainStop looks for a similar value of a label that has gone on after the last line.

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -27,7 +28,14 @@ func released(t *testing.T, lim limits.Limits) *store {
 		s.addAt(ago(d), choose(isOld, "billing", "billing-v2"), "charged")
 		s.addAt(ago(d), "relay", "msg=sent delay=300 duration=40")
 		s.addAt(ago(d), "crash", choose(d == 3*time.Hour, "panic: boom", `{"n":1}`))
+		s.addAt(ago(d), "proxy", "up=- region=eu replies=1 timeout_ms=5 lat="+choose(isOld, "20", "20ms"))
+		entry := model.Entry{Timestamp: ago(d), Line: "ok"}
+		s.source.Add(serviceStream("auth", choose(isOld, "level", "severity"), "info"), entry)
+		pay := serviceStream("pay", "status", "active", "code", "200", "severity", "info", "k8s_tier", "eu-web")
+		s.source.Add(pay, entry)
 	}
+	s.addAt(ago(3*time.Hour+40*time.Second), "blip", "panic: boom")
+	s.source.Add(serviceStream("pay", "level", "error"), model.Entry{Timestamp: ago(9 * time.Hour), Line: "bad"})
 	for _, hours := range []time.Duration{63, 39, 15} {
 		s.addAt(ago(hours*time.Hour), "backup", "done")
 	}
@@ -71,6 +79,21 @@ func TestAuditWarnsOfBrokenRules(t *testing.T) {
 		`@relay | __search__=~"? delay>10s"`:                   `delay without a unit`,
 		`@relay | __search__=~"? duration>10s"`:                `duration=40 .*duration_unit`,
 
+		`@proxy | logfmt | lat>9 | __error__=""`:               `lat in them since.*"20ms".*duration\(lat\)`,
+		`@proxy | logfmt | timeout>9`:                          `Did you mean timeout_ms`,
+		`@proxy | __search__=~"? timeout>9"`:                   `Did you mean timeout_ms`,
+		`{service_name="shop",level="ERROR"}`:                  `Did you mean level="error"`,
+		`{service_name="shop",level="err"}`:                    `Did you mean level="error"`,
+		`{service_name="shop",levle="error"}`:                  `no label levle. Did you mean level`,
+		`{service_name="pay",status="actve"}`:                  `Did you mean status="active"`,
+		`{service_name="auth",level="error"}`:                  `no label level since 2026-03-14 03:50.*severity`,
+		`{service_name="pay",k8s_tier="web"}`:                  `Did you mean k8s_tier="eu-web"`,
+		`{service_name="pay",tier="eu-web"}`:                   `Did you mean k8s_tier`,
+		`{service_name="pay",service="gone"}`:                  `matches no stream`,
+		`{service_name="gone",status="active"}`:                `matches no stream`,
+		`{service_name="pay",namespace="gone"}`:                `matches no stream`,
+		`sum by (n) (count_over_time(@blip | json [15s])) > 9`: `failed.*JSONParserErr`,
+
 		`max_over_time(@shop | json | unwrap size [5m]) > 1`:                `no line that reaches unwrap.*size`,
 		`max_over_time(@shop | json | unwrap wait | __error__="" [5m]) > 1`: `duration\(wait\)`,
 		`sum by (n) (count_over_time(@crash | json [5m])) > 9`:              `failed.*JSONParserErr.*panic: boom`,
@@ -89,6 +112,17 @@ func TestAuditSparesQuietRules(t *testing.T) {
 		`@shop |= "panic"`,
 		`{service_name="shop",level="error"}`,
 		`{service_name="relay",level="fatal"}`,
+		`{service_name="shop",event="crash"}`,
+		`{service_name="shop",statusCode="429"}`,
+		`{service_name="pay",code="500"}`,
+		`{service_name="pay",status="inactive"}`,
+		`{service_name="pay",level="error"}`,
+		`@proxy | logfmt | reason="OOMKilled"`,
+		`@proxy | logfmt | retries>3`,
+		`@proxy | logfmt | timeout="true"`,
+		`@proxy | logfmt | up!="-" | up>5`,
+		`max_over_time(@proxy | logfmt | up!="-" | unwrap up [5m]) > 5`,
+		`max_over_time(@proxy |= "retry" | logfmt | unwrap up [5m]) > 5`,
 		`@backup |= "failed"`,
 		`@shop | json | waiters>1000`,
 		`@shop | json | error!=""`,
@@ -132,12 +166,39 @@ func TestAuditObeysLimits(t *testing.T) {
 	require.Regexp(t, "failed in the last day.*series", got.Warnings)
 }
 
+// shortLookback is a store whose max_query_lookback ends at a fixed time.
+type shortLookback struct {
+	AuditStore
+	oldest int64
+}
+
+func (s shortLookback) OldestVisible(context.Context) (int64, error) { return s.oldest, nil }
+
+func TestAuditWithShortLookback(t *testing.T) {
+	s := released(t, limits.DefaultLimits())
+	now := time.Unix(0, s.interval.End)
+	store := shortLookback{s.querier, now.Add(-12 * time.Hour).UnixNano()}
+
+	got, err := AuditRule(s.ctx, store, `sum(rate({service_name="weekly"} [5m])) > 0`, now)
+	require.NoError(t, err)
+	require.Empty(t, got.Warnings)
+	require.Equal(t, []string{
+		`{service_name="weekly"} selects no stream in the last 12h (max_query_lookback).`,
+		`It had no value in the last 12h (max_query_lookback). The threshold is > 0.`,
+	}, got.Facts)
+
+	got, err = AuditRule(s.ctx, store, `sum(rate({service_name="shpo"} [5m])) > 0`, now)
+	require.NoError(t, err)
+	require.Regexp(t, `no stream in the last 12h.*"shop"`, got.Warnings)
+}
+
 func TestNeverFires(t *testing.T) {
 	expand := strings.NewReplacer("A", `count_over_time({app="a"} [5m])`, "B", `rate({app="b"} [5m])`).Replace
 	for _, expr := range []string{
 		`A == 0`, `sum by (host) (A) < 1`, `0 >= sum(A)`, `count(A) == 0`, `B < 0.001`, `A == 0 and A > 5`,
 		`sum(A) / sum(B) == 0`, `sum by (host) (A) / sum(A) > 1`, `A / B > 1`, `sum by (host) (A) > vector(1)`,
 		`sum by (host) (A) and on (host) sum(B)`, `sum by (app) (A) / sum by (app) (B)`,
+		`absent_over_time({app="a"} [5m]) == 0`, `absent(A) > 1`, `count_over_time({app="a"} | json | n>1 [5m]) / A`,
 	} {
 		assert.NotEmpty(t, NeverFires(expand(expr)), expr)
 	}
@@ -146,6 +207,9 @@ func TestNeverFires(t *testing.T) {
 		`A == 0 or absent(A)`, `A unless A == 0`, `stddev(A) == 0`, `A / ignoring (app) B`, `sum(A) / sum(B) < 0.5`,
 		`sum by (host) (A) / on () group_left sum(A)`, `sum by (host) (A) unless sum(B)`, `sum(A) > vector(1)`,
 		`sum by (host) (A) / scalar(sum(A))`, `sum_over_time({app="a"} | unwrap n [5m]) == 0`, `invalid(`,
+		`absent_over_time({app="a"} [5m]) == 1`, `absent(A) > 0`, `absent(A) == bool 0`,
+		`rate({app="a"} | json | keep app [5m]) / A`, `rate({app="a"} | json [5m]) / on (app) group_left A`,
+		`rate({app="a"} | json | n>1 [5m]) / rate({app="a"} | json [5m])`,
 	} {
 		assert.Empty(t, NeverFires(expand(expr)), expr)
 	}

@@ -39,6 +39,10 @@ func neverFires(expr syntax.Expr, checksLabels bool) string {
 			return ""
 		}
 		value, op, limit := comparisonOf(e)
+		if op != "" && isAbsence(value) && !holdsFor(1, op, limit) {
+			return fmt.Sprintf("The condition %s %s can never hold: an absence is 1, or has no value. "+
+				"To alert on silence, remove the condition.", op, decimal(limit))
+		}
 		if least := leastOf(value); least > 0 && (op == "==" || op == "<" || op == "<=") &&
 			least >= limit && !holdsFor(least, op, limit) {
 			return fmt.Sprintf("The condition %s %s can never hold: without lines, a count has no value, not 0. "+
@@ -52,6 +56,14 @@ func neverFires(expr syntax.Expr, checksLabels bool) string {
 		return cmp.Or(left, right)
 	}
 	return ""
+}
+
+func isAbsence(expr syntax.Expr) bool {
+	if call, ok := expr.(*syntax.Call); ok {
+		return call.Properties().Absence
+	}
+	r, ok := expr.(*syntax.RangeAggregation)
+	return ok && r.Properties().Absence
 }
 
 // comparisonOf is conditionOf for a number on either side.
@@ -116,6 +128,9 @@ type labelSet struct {
 	has map[string]string
 	// isClosed is set if they have no other label.
 	isClosed bool
+	// isParsed is set if they have the fields of their lines as labels, and isUnparsed if no stage adds a label.
+	isParsed   bool
+	isUnparsed bool
 }
 
 func labelSetOf(expr syntax.Expr) labelSet {
@@ -140,6 +155,16 @@ func labelSetOf(expr syntax.Expr) labelSet {
 		}
 		if e.Grouping != nil {
 			return set.groupedBy(e.Grouping)
+		}
+		set.isUnparsed = true
+		for _, stage := range e.Query.Stages {
+			switch stage.(type) {
+			case *syntax.LineFilter, *syntax.LabelFilterStage:
+				continue
+			case *syntax.JSONParser, *syntax.LogfmtParser:
+				set.isParsed = !setsLabels && e.Unwrap == nil
+			}
+			set.isUnparsed = false
 		}
 	case *syntax.VectorAggregation:
 		if e.Param != nil || e.Op == syntax.OpSort || e.Op == syntax.OpSortDesc {
@@ -166,7 +191,7 @@ func labelSetOf(expr syntax.Expr) labelSet {
 func (s labelSet) groupedBy(g *syntax.Grouping) labelSet {
 	maps.DeleteFunc(s.has, func(name, _ string) bool { return slices.Contains(g.Labels, name) == g.Without })
 	if g.Without {
-		return s
+		return labelSet{has: s.has, isClosed: s.isClosed}
 	}
 	for _, name := range g.Labels {
 		if _, ok := s.has[name]; !ok && !s.isClosed {
@@ -183,6 +208,10 @@ func mismatchOf(e *syntax.BinaryExpr) string {
 	}
 	sides := [2]labelSet{labelSetOf(e.Left), labelSetOf(e.Right)}
 	for i, side := range []string{"left", "right"} {
+		if e.Matching == nil && sides[i].isParsed && sides[1-i].isUnparsed {
+			return fmt.Sprintf("The two sides of %q cannot match: only the %s side has the labels that its parser "+
+				"extracts. Sum both sides by the same labels.", e.Op, side)
+		}
 		for _, name := range slices.Sorted(maps.Keys(sides[i].has)) {
 			if m := e.Matching; m != nil && slices.Contains(m.Labels, name) != m.On {
 				continue
