@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
@@ -105,6 +106,8 @@ func (a *App) lockWAL() error {
 	switch {
 	case err == nil:
 		a.unlock = held.Release
+		// migrate -verify tells by this time which chunks the running store cannot have written.
+		_ = os.Chtimes(path, time.Time{}, time.Now())
 		return nil
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("the directory of the write-ahead log %s (ingester.wal.dir) cannot be written by user %d: %w",

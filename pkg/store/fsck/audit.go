@@ -48,7 +48,12 @@ type Audit struct {
 	IsSettled func(schema.ChunkName) bool
 	// Copies returns the copy's chunks of the streams of a batch, and may return others. One of the sets must have all
 	// lines of an object.
-	Copies   func(batch ChunkSet) []ChunkSet
+	Copies func(batch ChunkSet) []ChunkSet
+	// RunsSince is the start of a store that runs in the place of From, or zero. An older chunk is never too new to
+	// judge: that store may be the new one, which will not index what a crash has left.
+	RunsSince time.Time
+	// MaxReads, unless it is 0, bounds the objects whose lines are compared. The others count as left behind.
+	MaxReads int
 	Parallel int
 }
 
@@ -60,6 +65,7 @@ type auditing struct {
 	// expiry is nil until the first batch needs it.
 	expiry      *retention.Decision
 	sizeHorizon int64
+	reads       int
 	found       map[TenantDay]LeftBehind
 }
 
@@ -127,7 +133,14 @@ func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object) error
 	isTooNew := map[model.ChunkRef]bool{}
 	for i, o := range objects {
 		names[i] = o.ChunkName
-		isTooNew[o.ChunkRef] = r.began.Sub(o.ModTime) < UploadGrace
+		isTooNew[o.ChunkRef] = r.isTooNew(o.ModTime)
+	}
+	var unread []schema.ChunkName
+	if r.MaxReads > 0 {
+		n := min(len(names), r.MaxReads-r.reads)
+		r.reads += n
+		unread = names[n:]
+		names = names[:n:n]
 	}
 	left := NewChunkSet(b, names)
 	left.Days = &r.Days
@@ -152,7 +165,7 @@ func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object) error
 		left.Chunks = sortChunks(lacking)
 	}
 
-	for _, name := range left.Chunks {
+	for _, name := range slices.Concat(left.Chunks, unread) {
 		key := TenantDay{Tenant: name.Tenant, Day: max(schema.Day(name.From), r.Days.From)}
 		day, ok := r.found[key]
 		if !ok {
@@ -165,6 +178,15 @@ func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object) error
 		r.found[key] = day
 	}
 	return nil
+}
+
+// isTooNew reports whether a running store may still upload the index rows of an object.
+func (r *auditing) isTooNew(written time.Time) bool {
+	since := r.RunsSince
+	if written.Nanosecond() == 0 { // Object stores keep only seconds.
+		since = since.Truncate(time.Second)
+	}
+	return r.began.Sub(written) < UploadGrace && !written.Before(since)
 }
 
 // cutoffs returns the ChunkSet.Cutoff of a set, which leaves out the expired lines. Loki has its deletion marks on a

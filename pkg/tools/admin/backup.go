@@ -198,9 +198,13 @@ func (c *backupCommand) leftOut(ctx context.Context, from *opened, unindexed lef
 	if !c.cfg.Flushed {
 		left = append(left, "unflushed lines (-addr flushes all members first)")
 	}
-	if len(unindexed) > 0 {
+	switch chunks, tooNew := unindexed.count(); {
+	case chunks > tooNew:
 		left = append(left, unindexed.String()+". If the store has crashed, start it and back up again. If they "+
 			"remain, run logstore check")
+	case chunks > 0 && from.runsSince().IsZero():
+		left = append(left, unindexed.String()+". That is normal while the store runs. If it has crashed, start it "+
+			"and back up again")
 	}
 	return append(left, "skip indexes, which a restored store builds again")
 }

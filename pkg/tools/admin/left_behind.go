@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
@@ -49,8 +50,8 @@ func (t *text) leftBehind(l leftBehind, isTrial bool) {
 	chunks, tooNew := l.count()
 	t.count(int64(tooNew), "chunk", "too new to judge if the old store is running, because it uploads its index later")
 	if isTrial {
-		t.WriteString("The old store is running, so this is a trial: stop it, and run this command again before you " +
-			"remove it.\n")
+		t.WriteString("A store is running in the old store's directory. If it is the old one, this is a trial: " +
+			"stop it, and run this command again before you remove it.\n")
 	}
 	if chunks == 0 || (isTrial && chunks == tooNew) {
 		return
@@ -60,13 +61,14 @@ func (t *text) leftBehind(l leftBehind, isTrial bool) {
 		"  - If it has crashed, start it and stop it cleanly, so that it uploads its index.\n"+
 		"  - If -config.file has other periods or prefixes than the store had, correct it.\n"+
 		"  - If Loki has just deleted lines, let it run until it has removed their chunks.\n"+
+		"  - If another store writes to this bucket, the chunks may be its own: keep the bucket, and rebuild nothing.\n"+
 		"  - Otherwise run logstore rebuild-index -from=%s -to=%s -write with the old configuration.\n",
 		l[0].Day, l[len(l)-1].Day)
 }
 
-// isRunning reports whether a store on this machine holds the lock of the configuration's write-ahead log. The lock is
-// the file "lock", or a file in the directory of that name.
-func (b *opened) isRunning() (isLocked bool) {
+// runsSince returns when a store on this machine took the lock of the configuration's write-ahead log, or zero if none
+// holds it. The lock is the file "lock", or a file in the directory of that name.
+func (b *opened) runsSince() (since time.Time) {
 	lock := filepath.Join(b.cfg.Ingester.WAL.Dir, "lock")
 	_ = filepath.WalkDir(lock, func(path string, entry fs.DirEntry, err error) error { // In doubt, no store runs.
 		if err != nil || entry.IsDir() {
@@ -76,10 +78,12 @@ func (b *opened) isRunning() (isLocked bool) {
 		if err == nil {
 			return held.Release()
 		}
-		isLocked = errors.Is(err, syscall.EWOULDBLOCK)
+		if info, statErr := entry.Info(); statErr == nil && errors.Is(err, syscall.EWOULDBLOCK) {
+			since = info.ModTime()
+		}
 		return err
 	})
-	return isLocked
+	return since
 }
 
 // unflushedWAL describes the write-ahead log at the configured path, if it has lines of the days that the bucket may

@@ -47,9 +47,11 @@ func (s smallStore) loseMarks() {
 }
 
 // lockWAL holds the lock of the write-ahead log as a running store does.
-func (s smallStore) lockWAL() {
-	held, _, err := fileutil.Flock(filepath.Join(s.open().cfg.Ingester.WAL.Dir, "lock"))
+func (s smallStore) lockWAL(since time.Time) {
+	path := filepath.Join(s.open().cfg.Ingester.WAL.Dir, "lock")
+	held, _, err := fileutil.Flock(path)
 	require.NoError(s.t, err)
+	require.NoError(s.t, os.Chtimes(path, since, since))
 	s.t.Cleanup(func() { require.NoError(s.t, held.Release()) })
 }
 
@@ -91,7 +93,7 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		require.NotContains(from.t, from.migrateTo(to, cli.ExitFindings, "-verify"), "not copied")
 	},
 	"the source is running": func(t *testing.T, from, to smallStore) {
-		from.lockWAL()
+		from.lockWAL(time.Now().Add(-2 * time.Hour))
 		path := from.crash("9 cid")
 		output := from.migrateTo(to, cli.ExitOK, "-write", "-verify")
 		require.Contains(t, output, "this is a trial")
@@ -104,9 +106,12 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 	},
 	"the new store runs in the directories of a crashed one": func(t *testing.T, from, to smallStore) {
 		from.crash("9 cid")
+		from.lockWAL(time.Now().Add(time.Second))
+		from.migrateTo(to, cli.ExitFindings, "-write", "-verify")
+
+		// The new store has uploaded the index rows that the crash has left.
 		to.flush("9 cid")
 		require.NoError(t, os.RemoveAll(filepath.Join(to.c.Bucket, "acme")))
-		from.lockWAL()
 		from.migrateTo(to, cli.ExitFindings, "-write", "-verify")
 	},
 	"the log has an unflushed line": func(t *testing.T, from, to smallStore) {
@@ -129,6 +134,8 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		require.NotContains(t, backUp(), "index lacks")
 		from.crash("9 cid")
 		require.Contains(t, backUp(), "not included: 1 chunk of 2026-01-11 that the store's index lacks")
+		from.lockWAL(time.Now().Add(-time.Hour))
+		require.NotContains(t, backUp(), "index lacks")
 	},
 }
 

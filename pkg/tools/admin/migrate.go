@@ -127,7 +127,9 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	if deps.To, err = to.store(); err != nil {
 		return err
 	}
-	c.cfg.SourceRuns = c.cfg.Verify && from.isRunning()
+	if c.cfg.Verify {
+		c.cfg.SourceRunsSince = from.runsSince()
+	}
 	result, err := migrate.Run(ctx, c.cfg, deps)
 	if err != nil {
 		return advise(err)

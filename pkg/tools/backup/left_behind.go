@@ -7,6 +7,9 @@ import (
 	"logstore/pkg/store/fsck"
 )
 
+// maxAuditReads keeps each backup from downloading all chunks of another store that shares the bucket.
+const maxAuditReads = 50
+
 // leftBehind returns the store's chunks with lines that the new snapshot lacks, because the index lacks them.
 func (r *run) leftBehind(ctx context.Context) ([]fsck.LeftBehind, error) {
 	if err := r.From.Requests.Refresh(ctx); err != nil {
@@ -15,6 +18,7 @@ func (r *run) leftBehind(ctx context.Context) ([]fsck.LeftBehind, error) {
 	audit := fsck.Audit{
 		From:     r.From,
 		Days:     fsck.AllDays,
+		MaxReads: maxAuditReads,
 		Parallel: r.Parallel,
 		IsSettled: func(name schema.ChunkName) bool {
 			e := r.chunks.find(name.ChunkRef)

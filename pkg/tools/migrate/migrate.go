@@ -29,9 +29,9 @@ type Config struct {
 	Write bool
 	// Verify reads the destination back at the end, and accounts for each chunk object of the source.
 	Verify bool
-	// SourceRuns is set if a store is known to run in the place of the source.
-	SourceRuns bool
-	Deleted    Choice
+	// SourceRunsSince is the start of a store that is known to run in the place of the source, or zero.
+	SourceRunsSince time.Time
+	Deleted         Choice
 	// KeepMatching keeps the destination's lines of unknown origin that a request of the source matches.
 	KeepMatching bool
 	// TakeState copies the state of a snapshot into any store, and lets the source's items win conflicts.

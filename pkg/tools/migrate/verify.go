@@ -26,9 +26,7 @@ func (r *run) verify(ctx context.Context) error {
 	if r.result.Differences, err = r.differences(ctx, there, found); err != nil {
 		return err
 	}
-	// Both configurations may have the same directories. If the new store runs in them after a crash of the old one, it
-	// uploads the index rows that the old one has left, and so names chunks that it cannot read.
-	r.result.IsTrial = r.SourceRuns && len(found.Skipped) == 0
+	r.result.IsTrial = !r.SourceRunsSince.IsZero()
 	r.result.LeftBehind, err = r.leftBehind(ctx, there, found.Skipped)
 	return err
 }
@@ -43,9 +41,10 @@ func (r *run) leftBehind(ctx context.Context, there fsck.ChunkSet, unread []fsck
 	}
 	source := fsck.ChunkSet{Bucket: r.From.Bucket, Chunks: r.chunks.source.Chunks}
 	audit := fsck.Audit{
-		From:     r.From,
-		Days:     r.Days,
-		Parallel: r.Parallel,
+		From:      r.From,
+		Days:      r.Days,
+		RunsSince: r.SourceRunsSince,
+		Parallel:  r.Parallel,
 		IsSettled: func(name schema.ChunkName) bool {
 			if _, isIndexed := source.Find(name.ChunkRef); isIndexed || !r.isSelected(name) {
 				return true
