@@ -101,8 +101,12 @@ func (r *Ruler) ownLoadWarnings(id string) []string {
 	r.mu.Unlock()
 	var warnings []string
 	for _, err := range errs {
-		if e := asLoadError(err); e.tenant == allTenants || e.tenant == id {
+		switch e := asLoadError(err); e.tenant {
+		case allTenants, id:
 			warnings = append(warnings, e.warning())
+		case noTenant: // The file may be any tenant's, so only the log names it.
+			warnings = append(warnings, "a rule file is skipped, because it is not in the directory of a tenant: "+
+				"the store's log names it")
 		}
 	}
 	return warnings

@@ -123,5 +123,11 @@ func TestInvalidRulesAreShownOnlyToTheirTenant(t *testing.T) {
 			require.NotContains(t, warnings[0], "\n")
 		}
 		require.Empty(t, m.ownLoadWarnings("other"))
+
+		m.Ruler.mu.Lock()
+		m.loadErrs = invalidRules(noTenant, errors.New("stray.yaml"))
+		m.Ruler.mu.Unlock()
+		require.Len(t, m.ownLoadWarnings("other"), 1)
+		require.NotContains(t, m.ownLoadWarnings("other")[0], "stray")
 	})
 }
