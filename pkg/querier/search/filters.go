@@ -85,7 +85,7 @@ func continued(lines *syntax.LogQuery, stages []syntax.Stage) string {
 func (q *Query) withStage(p *part, stage string) string {
 	at := p.from + len(p.selector)
 	switch {
-	case p.filters != nil && p.filters[0].Where == nil:
+	case len(p.filters) > 0 && p.filters[0].Where == nil:
 		at = p.filters[0].To
 	case p.nodes != nil:
 		at = p.nodes[len(p.nodes)-1].To
