@@ -40,18 +40,18 @@ const (
 	keepsFailing = "0x4 1+1x130"
 )
 
-// failsRarely is a counter with one failure every four minutes.
-func failsRarely() string {
+// failsEvery is a counter with one failure in so many minutes.
+func failsEvery(minutes int) string {
 	values := "0x4"
-	for n := 1; n <= lastMinute/4+1; n++ {
-		values += fmt.Sprintf(" %dx3", n)
+	for n := 1; n <= lastMinute/minutes+1; n++ {
+		values += fmt.Sprintf(" %dx%d", n, minutes-1)
 	}
 	return values
 }
 
 // counter is a fault that a counter shows. It lasts even if requests are rare.
 func counter(alert, series string, firesAt int) fault {
-	return fault{alert: alert, series: series, passing: failsBriefly, lasting: failsRarely(), firesAt: firesAt}
+	return fault{alert: alert, series: series, passing: failsBriefly, lasting: failsEvery(4), firesAt: firesAt}
 }
 
 // event is a fault that is reported at once, until it has left the window of its rule.
@@ -141,6 +141,13 @@ func faults() []fault {
 		gauge("CompactorBehind", `logstore_compactor_lag_seconds{work="index"}`, "600", "4000", 11, 20),
 		// No success follows the failure if retention is applied once a day.
 		counter("RetentionStuck", retention+`{status="failure"}`, 35).with(retention+`{status="success"}`, "1x130"),
+		fault{
+			alert:   "RetentionStuck",
+			series:  retention + `{status="failure", passes="rare"}`,
+			passing: failsOnce,
+			lasting: failsEvery(45),
+			firesAt: 125,
+		}.with(retention+`{status="success"}`, "1x130"),
 		gauge("LogsAboutToExpire", "logstore_retention_pending_bytes", "0", "1000000", 2, 5),
 		gauge("RetentionConflict", "logstore_retention_conflicting_clusters", "0", "1", 21, 35),
 		gauge("RulesFailing", "logstore_ruler_failing_rules", "0", "1", 3, 15),
@@ -149,6 +156,13 @@ func faults() []fault {
 		gauge("RulesNotShared", "logstore_ruler_divergent_tenants", "0", "1", 3, 10),
 		counter("AlertsUndelivered", notifier+"errors_total", 13),
 		counter("AlertsUndelivered", notifier+"dropped_total", 13),
+		{
+			alert:   "AlertsUndelivered",
+			series:  notifier + `dropped_total{drops="rare"}`,
+			passing: failsOnce,
+			lasting: failsEvery(10),
+			firesAt: 23,
+		},
 		gauge("AlertsUndelivered", notifier+"alertmanagers_discovered", "1", "0", 3, 13),
 		gauge("CertificateExpires", "logstore_tls_certificate_expiry_timestamp_seconds", "9000000", "86400", 2, 5),
 		gauge("FileNotReloaded", "logstore_auth_last_reload_successful", "1", "0", 3, 10),

@@ -148,9 +148,12 @@ groups:
         annotations:
           summary: Work of the compactor ({{ $labels.work }}) has been waiting for {{ $value | humanizeDuration }}
           description: Queries become slower, and with work=index retention and delete requests wait. The log of the member where loki_compactor_running is 1 has the error or the limit.
+      # The second condition is for passes that are further apart.
       - alert: LogstoreRetentionStuck
         expr: >-
-          sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[20m])) > 0
+          (sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[20m])) > 0
+          or sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[90m])) > 0
+          and sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[90m] offset 90m)) > 0)
           unless sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="success"}[3h])) > 0
         for: 30m
         labels: {severity: warning}
@@ -196,6 +199,8 @@ groups:
       - alert: LogstoreAlertsUndelivered
         expr: >-
           sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[5m])) > 0
+          or sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[15m])) > 0
+          and sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[15m] offset 15m)) > 0
           or sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_errors_total[5m])) > 0
           or min by (namespace, pod, instance, user) (loki_prometheus_notifications_alertmanagers_discovered) == 0
         for: 8m
@@ -209,12 +214,14 @@ groups:
         annotations:
           summary: The {{ $labels.of }} certificate of {{ or $labels.pod $labels.instance }} expires in {{ $value | humanizeDuration }}
           description: Replace the certificate files. They are reloaded automatically.
+      # Releases up to 0.13.0 report a failure if there is no runtime file.
       - alert: LogstoreFileNotReloaded
         expr: >-
           min by (namespace, pod, instance) (logstore_auth_last_reload_successful) == 0
           or min by (namespace, pod, instance) (logstore_tls_last_reload_successful) == 0
           or min by (namespace, pod, instance) (logstore_ingest_rules_last_reload_successful) == 0
           or min by (namespace, pod, instance) (loki_runtime_config_last_reload_successful) == 0
+          unless on (namespace, pod, instance) loki_build_info{version=~"0[.](.|1[0-2])[.].*|0[.]13[.]0"}
         for: 5m
         labels: {severity: warning}
         annotations:
