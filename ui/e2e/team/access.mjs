@@ -59,7 +59,8 @@ test('a user who may only read sees the rules, and no way to change them', async
   assert.equal(await reader.getByRole('link', { name: 'Configuration' }).count(), 0);
   await go(reader, 'alerts');
   await reader.locator('#rules').locator('td, .none').first().waitFor();
-  assert.equal(await reader.locator('#rules button').count(), 0);
+  // The audit only reads.
+  assert.equal(await reader.locator('#rules button').filter({ hasNotText: 'Check rules' }).count(), 0);
   await go(reader, find('{service_name="nothing"}'));
   await reader.locator('.empty').waitFor();
   assert.equal(await notice(reader).count(), 0);
