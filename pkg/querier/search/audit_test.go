@@ -84,7 +84,7 @@ func TestAuditWarnsOfBrokenRules(t *testing.T) {
 		`@proxy | __search__=~"? timeout>9"`:                   `Did you mean timeout_ms`,
 		`{service_name="shop",level="ERROR"}`:                  `Did you mean level="error"`,
 		`{service_name="shop",level="err"}`:                    `Did you mean level="error"`,
-		`{service_name="shop",levle="error"}`:                  `no label levle. Did you mean level`,
+		`{service_name="shop",lewel="error"}`:                  `no label lewel. Did you mean level`,
 		`{service_name="pay",status="actve"}`:                  `Did you mean status="active"`,
 		`{service_name="auth",level="error"}`:                  `no label level since 2026-03-14 03:50.*severity`,
 		`{service_name="pay",k8s_tier="web"}`:                  `Did you mean k8s_tier="eu-web"`,

@@ -61,7 +61,7 @@ func (t *text) leftBehind(l leftBehind, isTrial bool) {
 		"  - If it has crashed, start it and stop it cleanly, so that it uploads its index.\n"+
 		"  - If -config.file has other periods or prefixes than the store had, correct it.\n"+
 		"  - If Loki has just deleted lines, let it run until it has removed their chunks.\n"+
-		"  - If another store writes to this bucket, the chunks may be its own: keep the bucket, and rebuild nothing.\n"+
+		"  - If another store writes to this bucket, the chunks may be its own: keep them, and rebuild nothing.\n"+
 		"  - Otherwise run logstore rebuild-index -from=%s -to=%s -write with the old configuration.\n",
 		l[0].Day, l[len(l)-1].Day)
 }
