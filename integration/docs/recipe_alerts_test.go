@@ -109,3 +109,24 @@ func notifyOnWeekdays(r *recipe) {
 func testRule(r *recipe) {
 	require.Contains(r, r.run(r.next()), "1 tests, 0 failures")
 }
+
+func auditRules(r *recipe) {
+	const address, rule = "https://logs.example.com", `groups:
+  - name: shop
+    rules:
+      - alert: Refused
+        expr: sum(count_over_time({app="shop"} |= "refused" [5m])) > 0
+`
+	inCI, inCron := r.next(address, r.store.URL), r.next(address, r.store.URL, "0 7 * * * ", "")
+	r.store.Start()
+	r.write("rules/shop.yaml", rule)
+	r.run("logstore rules set shop rules/shop.yaml")
+	require.Contains(r, r.run(strings.TrimSpace(inCI)+" || echo status $?"), "status 3")
+	harness.Eventually(r.T, patience, "the store has the rule", func() bool {
+		return strings.Contains(r.run(inCron), "Refused")
+	})
+
+	r.push("app=shop", time.Minute, "paid")
+	r.run(inCI)
+	require.Empty(r, r.run(inCron))
+}
