@@ -202,6 +202,9 @@ func jsonFacts(text []byte) (facts []string) {
 		case map[string]any:
 			kind = "object"
 			for key, member := range v {
+				if path == ".intervals" {
+					key = "TIME"
+				}
 				if !strings.HasSuffix(path, ".stats") { // The conformance cases have the statistics.
 					walk(path+"."+key, member)
 				}
