@@ -69,8 +69,11 @@ func mayShowUnit(b *skipindex.Block) bool {
 		return presence != skipindex.Absent
 	}
 	mayReach := func(bound float64) bool {
-		_, numbers, ok := numbersOf(own.Column, b.Entries, 1)
-		return !ok || slices.ContainsFunc(numbers, func(number float64) bool { return number >= bound })
+		var c column.Column
+		return !c.DecodeValues(own.Column) || slices.ContainsFunc(c.Values, func(value string) bool {
+			l := logline.OwnLatency(raw(value))
+			return l.Bare && l.Number >= bound
+		})
 	}
 	return parser == skipindex.JSON && logline.LoggerMayKnowUnit(mayHave, own.Kind != skipindex.Int, mayReach)
 }

@@ -229,6 +229,17 @@ func TestWhiteSpaceAroundNumbers(t *testing.T) {
 	}
 }
 
+// TestWrittenUnitsAmongBareNumbersReadNoLines has the keys of slog, but no bare number that it would make nanoseconds.
+func TestWrittenUnitsAmongBareNumbersReadNoLines(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 120 {
+		s.add(serviceStream("api"), `{"time":"t","level":"INFO","duration":`+choose(i%2 == 0, "12", `"3s"`)+"}")
+	}
+	query := s.translate("duration>1s").LogQL
+	assert.Zero(t, s.instant("sum(count_over_time("+query+" [1h]))").Stats.BytesProcessed)
+	assert.Equal(t, 60, s.count(query))
+}
+
 // TestSecondTimingFieldReadsNoLines requires that lines are read only where the second field shows another unit.
 func TestSecondTimingFieldReadsNoLines(t *testing.T) {
 	const request = `{"method":"GET","path":"/","status":200,"duration":%d,%s}`
