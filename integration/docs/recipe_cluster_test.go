@@ -2,6 +2,7 @@ package docs
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,7 +22,44 @@ func growToThree(r *recipe) {
 	r.run("cp logstore.yaml old.yaml")
 	r.merge(startS3(r, codeBlocks(r.T, recipesPage, s3Recipe)[1]))
 	r.run(r.next())
-	r.configure(r.next("logs-1, logs-2, logs-3", "'127.0.0.1:7946', '127.0.0.1:7947', '127.0.0.1:7948'"))
+	members := startThree(r, r.next())
+
+	r.push("app=shop", time.Second, "written together")
+	r.store.Kill()
+	r.run("rm -r data")
+	out := r.run("export LOKI_ADDR=" + members[1].URL + "; logstore query written; logstore rules list")
+	for _, want := range []string{"written alone", "written together", "errors"} {
+		require.Contains(r, out, want)
+	}
+}
+
+// shrinkToOne leaves one of three members, whose unflushed lines were spread over all disks.
+func shrinkToOne(r *recipe) {
+	const streams = 12
+	r.merge(startS3(r, codeBlocks(r.T, recipesPage, s3Recipe)[1]))
+	members := startThree(r, codeBlocks(r.T, recipesPage, growRecipe)[1])
+	for n := range streams {
+		r.push(fmt.Sprint("app=shop-", n), time.Second, "written together")
+	}
+	for _, m := range members[1:] {
+		require.NoError(r, m.Stop(), m.Log())
+	}
+	r.configure(r.next())
+	r.stop()
+	r.store.Start()
+
+	r.push("app=shop", time.Second, "written alone")
+	out := r.run("logstore query -quiet -output=raw written")
+	require.Len(r, harness.LinesOf(out), streams+1, out)
+	_, err := net.Dial("tcp", "127.0.0.1:7946")
+	require.Error(r, err, "the store still listens for gossip")
+}
+
+// startThree starts a cluster with the settings of growRecipe. The first member is the recipe's store.
+func startThree(r *recipe, settings string) []*harness.Process {
+	const hosts = "logs-1, logs-2, logs-3"
+	require.Contains(r, settings, hosts)
+	r.configure(strings.Replace(settings, hosts, "'127.0.0.1:7946', '127.0.0.1:7947', '127.0.0.1:7948'", 1))
 	config, err := os.ReadFile(filepath.Join(r.store.Dir, "logstore.yaml"))
 	require.NoError(r, err)
 
@@ -49,12 +87,5 @@ func growToThree(r *recipe) {
 			return strings.Count(ring, `"state":"ACTIVE"`) == 3
 		})
 	}
-
-	r.push("app=shop", time.Second, "written together")
-	r.store.Kill()
-	r.run("rm -r data")
-	out := r.run("export LOKI_ADDR=" + members[1].URL + "; logstore query written; logstore rules list")
-	for _, want := range []string{"written alone", "written together", "errors"} {
-		require.Contains(r, out, want)
-	}
+	return members
 }

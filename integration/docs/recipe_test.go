@@ -76,9 +76,10 @@ func codeBlocks(t *testing.T, page, heading string) (blocks []string) {
 // recipes are the tests of the sections that follow the README's first configuration, by page and heading.
 var recipes = map[string]map[string]func(*recipe){
 	recipesPage: {
-		retentionRecipe: keepLogs,
-		s3Recipe:        storeInS3,
-		growRecipe:      growToThree,
+		retentionRecipe:                    keepLogs,
+		s3Recipe:                           storeInS3,
+		growRecipe:                         growToThree,
+		"Shrink from three members to one": shrinkToOne,
 		"Ship a host's files, journal and Docker logs": shipHost,
 		"Send from an OpenTelemetry SDK":               sendFromSDK,
 		slackRecipe:                                    alertInSlack,
