@@ -61,6 +61,18 @@ export const go = (page, place) => page.evaluate((to) => { location.hash = `/${t
 // click needs no position, so an answer that moves the element at that moment cannot make it miss.
 export const click = async (locator) => { await locator.waitFor(); await locator.dispatchEvent('click'); };
 
+// complete types some keys into the editor, and takes the first completion with Tab. While the next list is on its way,
+// the former one stays in sight, and Tab waits. Further keys would then cancel it.
+export async function complete(page, keys, option) {
+  const text = () => page.locator('.cm-content').textContent();
+  await page.keyboard.type(keys);
+  const labels = page.locator('.cm-tooltip-autocomplete:not(.cm-tooltip-autocomplete-disabled) .cm-completionLabel');
+  await labels.first().and(page.getByText(option, { exact: true })).waitFor();
+  const before = await text();
+  await page.keyboard.press('Tab');
+  await page.waitForFunction((old) => document.querySelector('.cm-content').textContent !== old, before);
+}
+
 export const find = (query, params = {}) => `explore?${new URLSearchParams({ q: query, ...params })}`;
 
 export const shot = async (page, name) => { if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}.png` }); };

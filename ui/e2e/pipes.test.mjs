@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { look } from './axe.mjs';
-import { find, nano, newPage, open, push } from './browser.mjs';
+import { complete, find, nano, newPage, open, push } from './browser.mjs';
 import { source } from './source.mjs';
 
 const { count, seconds } = await source('units.ts');
@@ -279,9 +279,7 @@ test('the keyboard alone completes pipes, functions, fields and columns', async 
     [' | so', 'sort'],
     ['coun', 'count_uniq(user)'],
   ]) {
-    await page.keyboard.type(keys);
-    await becomes(() => page.locator('.cm-completionLabel').first().textContent(), option);
-    await page.keyboard.press('Tab');
+    await complete(page, keys, option);
   }
   await page.keyboard.press('Enter');
   await becomes(typed, 'service:api | stats count_uniq(user) by customer | sort count_uniq(user)');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
 import { look } from './axe.mjs';
-import { find, nano, newPage, open, push } from './browser.mjs';
+import { complete, find, nano, newPage, open, push } from './browser.mjs';
 
 const page = await newPage({ timezoneId: 'Asia/Kolkata' });
 const day = 86400e3;
@@ -183,9 +183,7 @@ test('pipes and extracted fields are completed after stages', async () => {
     [' | fie', 'fields'],
     ['ma', 'max(pages)'],
   ]) {
-    await page.keyboard.type(keys);
-    await page.locator('.cm-completionLabel').first().filter({ hasText: option }).waitFor();
-    await page.keyboard.press('Tab');
+    await complete(page, keys, option);
   }
   await page.keyboard.press('Enter');
   await shows('99', '299');
@@ -210,9 +208,7 @@ test('a search continues with stages, and clicks filter by their labels', async 
     [' | to', 'top'],
     ['use', 'user'],
   ]) {
-    await page.keyboard.type(keys);
-    await page.locator('.cm-completionLabel').first().filter({ hasText: option }).waitFor();
-    await page.keyboard.press('Tab');
+    await complete(page, keys, option);
   }
   await page.keyboard.press('Enter');
   await shows('bob 50');
