@@ -214,6 +214,27 @@ func TestGapConcernsNoLaterTimes(t *testing.T) {
 	}
 }
 
+// The member that gets a push validates its lines, so a replica may hold lines that its own limit would refuse.
+func TestGapReachesAsFarAsTheLimitsOfOtherMembers(t *testing.T) {
+	const ahead = 3 * time.Hour
+	inCluster(t, 1, []string{"a"}, func(t *testing.T, c *testCluster) {
+		c.configure = func(_ *Config, deps *Deps) { deps.MaxAhead = func() time.Duration { return ahead } }
+		c.start("b")
+		c.configure = nil
+		pass(time.Minute)
+		require.Empty(t, c.warnings("a")) // For this read, a loads the record of b.
+
+		latest := time.Now().Add(ahead)
+		c.stopUnfinished("a")
+		c.startEmpty("a")
+		pass(10 * time.Minute)
+		for id, m := range c.running {
+			read := m.Begin(t.Context(), m.Ticket(), latest.UnixNano(), &logql.FetchStats{})
+			require.True(t, read.Incomplete(), "%s does not warn of lines that only b could accept", id)
+		}
+	})
+}
+
 // Release 0.12.0 repeats the stops of its peers without their bounds.
 func TestMergeStopsKeepsTheLowestBound(t *testing.T) {
 	stops := []process{{ID: "b"}, {ID: "a"}, {ID: "a", UntilMillis: 9}, {ID: "a", UntilMillis: 7}}

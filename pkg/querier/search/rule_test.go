@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
@@ -102,7 +103,8 @@ func TestAlertsAreTheRowsOfTheTable(t *testing.T) {
 		a.write(a.store)
 	}
 	firing := 0
-	for range 300 {
+	rounds := testshort.Rounds(300)
+	for range rounds {
 		window := time.Duration(1+a.IntN(200)) * time.Second
 		endAt := func(second int64) {
 			end := a.first + second*1e9 + a.Int64N(2)
@@ -132,8 +134,10 @@ func TestAlertsAreTheRowsOfTheTable(t *testing.T) {
 			endAt(next)
 		}
 	}
-	require.Greater(t, firing, 100)
-	require.Positive(t, results.hits.Load())
+	if !testing.Short() {
+		require.Greater(t, firing, rounds/3)
+		require.Positive(t, results.hits.Load())
+	}
 }
 
 func TestValueAtTheThresholdIsNotAboveIt(t *testing.T) {
@@ -147,6 +151,17 @@ func TestValueAtTheThresholdIsNotAboveIt(t *testing.T) {
 			assert.Len(t, s.alerts(s.rule(RuleForm{Query: text, Window: "1h"}, "")), want, text)
 		}
 	}
+}
+
+func TestGroupWithExactlyTheMinimumOfLinesFires(t *testing.T) {
+	s := newStore(t, inMemory)
+	for service, lines := range map[string]int{"below": 4, "at": 5, "above": 6} {
+		for range lines {
+			s.add(serviceStream(service), "bad")
+		}
+	}
+	form := RuleForm{Query: "* | stats share(bad) by service", Threshold: "50%", Window: "1h", MinLines: 5}
+	assert.ElementsMatch(t, []string{"at", "above"}, s.alerts(s.rule(form, "")), "the minimum of lines is inclusive")
 }
 
 func TestRuleIsRefusedWithTheReason(t *testing.T) {
@@ -350,7 +365,7 @@ func TestGroupsOfASilentJob(t *testing.T) {
 func TestAnyRuleThatIsSavedUnchangedKeepsItsExpression(t *testing.T) {
 	s := newStore(t, inMemory)
 	r := refeval.NewRandom(seed()).WithSearches()
-	for i := range 1000 {
+	for i := range testshort.Rounds(1000) {
 		text := r.MetricQuery(i%3) + []string{"", " > 3", " < 0.5", " >= 1"}[i%4]
 		expr, err := syntax.Parse(text)
 		if err != nil || syntax.RefuseFound(expr) != nil {
