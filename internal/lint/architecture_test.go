@@ -197,19 +197,24 @@ func TestTreeNamesIntegrationTests(t *testing.T) {
 
 func TestDependencyBoundaries(t *testing.T) {
 	t.Parallel()
+	importsOf := map[string][]string{}
+	sources(t, func(path, pkg string, imports []string) {
+		if isTest := strings.HasSuffix(path, "_test.go") || strings.HasPrefix(pkg, "integration/"); !isTest {
+			name := strings.TrimPrefix(pkg, "pkg/")
+			importsOf[name] = append(importsOf[name], imports...)
+		}
+	})
 	for _, row := range table(t, "Dependency boundaries") {
 		dependency, allowed := row[0], strings.Split(row[1], ", ")
 		var importers []string
-		sources(t, func(path, pkg string, imports []string) {
+		for name, imports := range importsOf {
 			uses := slices.ContainsFunc(imports, func(imp string) bool {
 				return imp == dependency || strings.HasPrefix(imp, dependency+"/")
 			})
-			name := strings.TrimPrefix(pkg, "pkg/")
-			isTest := strings.HasSuffix(path, "_test.go") || strings.HasPrefix(pkg, "integration/")
-			if uses && !isTest && !slices.Contains(importers, name) {
+			if uses {
 				importers = append(importers, name)
 			}
-		})
+		}
 		assert.ElementsMatch(t, allowed, importers, "packages that import %s: ARCHITECTURE.md, then the code", dependency)
 	}
 }

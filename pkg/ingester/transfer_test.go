@@ -64,6 +64,9 @@ func TestHandOver(t *testing.T) {
 func stopWithoutStore(t *testing.T, dir string, transfer Transfer, push func(n *node)) (*node, time.Duration) {
 	cfg := testConfig(dir)
 	cfg.FlushOnShutdown, cfg.ShutdownTimeout = true, 30*time.Second
+	// Each retry of a flush encodes its chunk again, which would take most of the test's time.
+	cfg.MinBackoff = time.Second
+	cfg.MaxBackoff = 5 * time.Second
 	away := newMemStore()
 	away.putObject = func(context.Context, model.ChunkRef) error { return errors.New("the store is away") }
 	n := build(t, cfg, away, nil)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/config"
 	"logstore/pkg/limits"
 )
@@ -336,7 +337,7 @@ func TestEveryKey(t *testing.T) {
 		return false, named
 	}
 	var silent, wrong []string
-	for _, k := range keys {
+	for _, k := range testshort.Cases(keys) {
 		if !sample(k.path) {
 			continue
 		}

@@ -16,11 +16,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/membudget"
+	"logstore/internal/testshort"
 )
 
 // TestExpandingBodies sends small bodies that become large ones, in every encoding. Each of them fails, and leaves the budget
 // to others.
 func TestExpandingBodies(t *testing.T) {
+	testshort.Skip(t)
 	const expanded = 64 << 20
 	budget := membudget.New(32<<20, 16<<20)
 	compress := func(w io.WriteCloser) {

@@ -132,6 +132,10 @@ func TestReadersKeepSegments(t *testing.T) {
 						return
 					default:
 					}
+					// Readers that spin on all processors would leave the writer only its share after each preemption.
+					if i%50 == 0 {
+						runtime.Gosched()
+					}
 					ref, _ := shelved(i % 1000)
 					if r, ok := s.find(pins, &ref); ok {
 						held = append(held, r.Object())
