@@ -14,7 +14,12 @@ import (
 	"strings"
 )
 
-const lineWidth = 120
+const (
+	lineWidth = 120
+	// slowSeconds is the time from which a short test counts as slow. The summary lists at most maxSlowTests of them.
+	slowSeconds  = 1
+	maxSlowTests = 10
+)
 
 var (
 	logMessage  = regexp.MustCompile(`^ +\S+\.go:\d+: (.*)`)
@@ -31,7 +36,8 @@ type testID struct {
 type result struct {
 	outcome string
 	// reason is the last message that the test has logged.
-	reason string
+	reason  string
+	seconds float64
 }
 
 // rules say how skipped tests count.
@@ -70,8 +76,9 @@ func readResults(events io.Reader) (map[testID]result, error) {
 	for decoder := json.NewDecoder(events); decoder.More(); {
 		var event struct {
 			testID
-			Action string
-			Output string
+			Action  string
+			Output  string
+			Elapsed float64
 		}
 		if err := decoder.Decode(&event); err != nil {
 			return nil, fmt.Errorf("cannot read the results of the tests: %w", err)
@@ -85,7 +92,8 @@ func readResults(events io.Reader) (map[testID]result, error) {
 		}
 		if precedence[event.Action] > precedence[results[id].outcome] {
 			// scripts/skip.sh puts its reason into the event itself.
-			results[id] = result{outcome: event.Action, reason: cmp.Or(event.Output, messages[id])}
+			reason := cmp.Or(event.Output, messages[id])
+			results[id] = result{outcome: event.Action, reason: reason, seconds: event.Elapsed}
 		}
 	}
 	return results, nil
@@ -117,6 +125,9 @@ func summarize(w io.Writer, events io.Reader, run rules) error {
 		counts[r.outcome]++
 	}
 
+	if run.quick {
+		printSlowest(w, results)
+	}
 	for _, target := range slices.Sorted(maps.Keys(elsewhere)) {
 		fmt.Fprintf(w, "tests of these parts that only %s runs: %d\n", target, elsewhere[target])
 	}
@@ -137,6 +148,26 @@ func summarize(w io.Writer, events io.Reader, run rules) error {
 		return errors.New("no test has run")
 	}
 	return nil
+}
+
+// printSlowest lists the short tests that need a shorter form. Integration tests start processes, and are left out.
+func printSlowest(w io.Writer, results map[testID]result) {
+	var slow []testID
+	for id, r := range results {
+		isSubtest := strings.Contains(id.Test, "/")
+		if r.seconds >= slowSeconds && !isSubtest && !strings.HasPrefix(id.Package, "logstore/integration/") {
+			slow = append(slow, id)
+		}
+	}
+	slices.SortFunc(slow, func(a, b testID) int {
+		return cmp.Or(cmp.Compare(results[b].seconds, results[a].seconds), compareIDs(a, b))
+	})
+	if len(slow) > 0 {
+		fmt.Fprintln(w, "the slowest short tests (see internal/testshort):")
+	}
+	for _, id := range slow[:min(len(slow), maxSlowTests)] {
+		fmt.Fprintf(w, "%6.1f s  %s %s\n", results[id].seconds, strings.TrimPrefix(id.Package, "logstore/"), id.Test)
+	}
 }
 
 func compareIDs(a, b testID) int {

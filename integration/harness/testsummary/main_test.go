@@ -49,3 +49,17 @@ func TestSummary(t *testing.T) {
 		})
 	}
 }
+
+func TestSummaryListsTheSlowestShortTests(t *testing.T) {
+	t.Parallel()
+	const events = `{"Action":"pass","Package":"logstore/pkg/a","Test":"TestSlow","Elapsed":1.5}
+		{"Action":"pass","Package":"logstore/pkg/a","Test":"TestSlow/part","Elapsed":1.4}
+		{"Action":"pass","Package":"logstore/pkg/a","Test":"TestFast","Elapsed":0.9}
+		{"Action":"pass","Package":"logstore/pkg/b","Test":"TestSlowest","Elapsed":12}
+		{"Action":"pass","Package":"logstore/integration/c","Test":"TestProcess","Elapsed":20}`
+	var quick, all strings.Builder
+	require.NoError(t, summarize(&quick, strings.NewReader(events), rules{quick: true}))
+	require.Contains(t, quick.String(), ":\n  12.0 s  pkg/b TestSlowest\n   1.5 s  pkg/a TestSlow\n5 passed")
+	require.NoError(t, summarize(&all, strings.NewReader(events), rules{}))
+	require.NotContains(t, all.String(), "TestSlow")
+}
