@@ -1,4 +1,5 @@
 # make test needs only Go, make and git. make test-all is the whole suite. Only make tools installs system packages.
+.DEFAULT_GOAL := build
 GO      ?= go
 # The path of the checkout may have spaces, so recipes quote it.
 BIN     := $(CURDIR)/bin
@@ -59,8 +60,11 @@ quick-tools local-tools: %-tools:
 	./scripts/install-test-tools.sh $*
 
 smoke: build
-short comparisons model-short smoke: ## the parts of make test
+short model-short smoke: ## the parts of make test
 	LOGSTORE_BIN="$(BIN)/logstore" ./scripts/quick.sh $@
+
+comparisons: ## the whole random comparisons with the reference evaluator
+	./scripts/comparisons.sh
 
 lint: ## formatters, linters and the type check of the page; new files get more checks than old ones
 	./scripts/lint.sh

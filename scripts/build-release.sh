@@ -11,5 +11,6 @@ fi
 source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT
 git -C "$top" archive "$1" | tar -x -C "$source"
-CGO_ENABLED=0 go -C "$source" build -trimpath -ldflags "-s -w -X main.version=$1" ./cmd/logstore
+# With the compiler flags of the Makefile, Go's cache has the dependencies already.
+CGO_ENABLED=0 go -C "$source" build -trimpath -gcflags=all=-dwarf=false -ldflags "-s -w -X main.version=$1" ./cmd/logstore
 mv "$source/logstore" "$2"

@@ -24,5 +24,5 @@ status=0
 ((${#importers[@]} == 0)) || GOFLAGS="$(go env GOFLAGS) -short" ./scripts/unit.sh "${importers[@]}" || status=$?
 # The short forms miss bugs that the whole comparisons find.
 # shellcheck disable=SC2086 # Each word is a package.
-./scripts/quick.sh comparisons $packages || status=$?
+./scripts/comparisons.sh $packages || status=$?
 exit "$status"

@@ -77,10 +77,10 @@ try_quick() {
 	read -r package test <<<"$(sed -n 's/^Test: //p' "$patch")"
 	affected=$(./scripts/affected-packages.sh "$file" | paste -s -d ' ' -)
 	# The first word of a step selects tests.
-	[[ -z $test ]] || steps+=(". comparisons ./$package")
-	steps+=(". short ./${file%/*}" ". comparisons ./${file%/*}")
+	[[ -z $test ]] || steps+=(". short ./$package")
+	steps+=(". short ./${file%/*}")
 	[[ -z $history ]] || steps+=("TestKeptHistories/$history model-short")
-	steps+=(". model-short" ". short $affected" ". comparisons $affected" ". smoke")
+	steps+=(". model-short" ". short $affected" ". smoke")
 
 	# shellcheck disable=SC2086 # The other words are the part and its packages.
 	for step in "${steps[@]}"; do

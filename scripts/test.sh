@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-quick='short comparisons model-short smoke'
+quick='short model-short smoke'
 all='lint deploy-check model comparisons integration-serial integration-parallel unit race'
 case ${1:-} in
 quick) parts=${PARTS:-$quick} ;;
@@ -48,8 +48,9 @@ part build
 
 # Two sides of similar length keep the processors busy while a test waits. A pipe joins them, so that Ctrl-C ends both.
 {
-	for target in smoke comparisons model-short; do part "$target"; done >&3 | part short
+	for target in smoke model-short; do part "$target"; done >&3 | part short
 } 3>&1
+part comparisons
 
 # The race detector's packages are compiled whenever a processor is idle. On a busy machine that may never end, so
 # nothing waits for it: the part race compiles the rest, and reports any error.
@@ -66,7 +67,10 @@ part integration-parallel
 # A package whose tests all run whole under the race detector does not run a second time without it.
 left_to_race=
 if chosen race; then left_to_race=$(./scripts/race.sh -list-whole) || true; fi
-part unit env EXCEPT="$left_to_race"
+# Nor do the whole comparisons.
+compared=
+if chosen comparisons; then compared=$(./scripts/comparisons.sh -pattern); fi
+part unit env EXCEPT="$left_to_race" EXCEPT_TESTS="$compared"
 stop_compiling
 part race
 

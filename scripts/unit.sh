@@ -1,10 +1,14 @@
 #!/usr/bin/env bash
 # Runs the tests beside the code, by default all: unit.sh [PACKAGE...]
-# EXCEPT may list packages to leave out, one on a line.
+# EXCEPT may list packages to leave out, one on a line. EXCEPT_TESTS may be a pattern of tests to leave out.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 export TEST_REUSE=1
+if [[ -n ${EXCEPT_TESTS:-} ]]; then
+	GOFLAGS="$(go env GOFLAGS) -skip=$EXCEPT_TESTS"
+	export GOFLAGS
+fi
 on_disk=()
 in_memory=()
 packages=${*:-$(go list ./pkg/... ./internal/... ./cmd/...)}

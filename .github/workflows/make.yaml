@@ -41,6 +41,16 @@ jobs:
           persist-credentials: false
       - name: Let git read a checkout that belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # A cache cannot be changed once it is saved. So each commit saves its own, and starts from the newest one.
+      - uses: actions/cache@v4
+        with:
+          path: |
+            /go/pkg/mod
+            ~/.cache/go-build
+          key: go-${{ runner.arch }}-${{ inputs.command }}-${{ hashFiles('go.sum') }}-${{ github.sha }}
+          restore-keys: |
+            go-${{ runner.arch }}-${{ inputs.command }}-${{ hashFiles('go.sum') }}-
+            go-${{ runner.arch }}-${{ inputs.command }}-
       - uses: actions/setup-node@v5
         with:
           node-version: 24

@@ -21,12 +21,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # race skips the long tests that unit runs, so the two share a job.
+        # race skips the long tests that unit and comparisons run, so the three share a job.
         parts:
-          - lint deploy-check model comparisons
+          - lint deploy-check model
           - integration-serial
           - integration-parallel
-          - unit race
+          - comparisons unit race
     uses: ./.github/workflows/make.yaml
     with:
       command: .ci/run ${{ matrix.parts }}
