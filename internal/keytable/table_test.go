@@ -1,0 +1,76 @@
+package keytable
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/cpupool"
+)
+
+func TestTableNumbersLikeAMap(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var table Table
+	want, length := map[string]int{}, 0
+	check := func(key string, n int) {
+		if _, known := want[key]; !known {
+			want[key] = len(want)
+			length += len(key)
+		}
+		require.Equal(t, want[key], n, "%q", key)
+	}
+	for range 60 {
+		keys := make([]string, random.IntN(200))
+		for i := range keys {
+			keys[i] = strings.Repeat(fmt.Sprint(random.IntN(2000)), random.IntN(4))
+		}
+		appendKey := func(dst []byte, i int) []byte { return append(dst, keys[i]...) }
+		table.Numbers(nil, len(keys), appendKey, func(i, n int) { check(keys[i], n) })
+		single := fmt.Sprint(random.IntN(2000))
+		check(single, table.Number([]byte(single)))
+	}
+	require.Greater(t, table.Len(), 2*pageSize)
+	require.Len(t, want, table.Len())
+	require.EqualValues(t, length+Overhead*len(want), table.Bytes())
+	for key, n := range want {
+		require.Equal(t, key, string(table.Key(n)))
+	}
+}
+
+// TestEqualHashes gives all keys the hash of the last slot, so that the probes wrap around.
+func TestEqualHashes(t *testing.T) {
+	var table Table
+	for range 2 {
+		for i := range 200 {
+			table.reserve(1)
+			require.Equal(t, i, table.number(1<<32-1, fmt.Append(nil, i)))
+		}
+	}
+}
+
+func TestNumbersEndsWithItsQuery(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	var table Table
+	cpu := cpupool.NewSlot(ctx)
+	table.Numbers(cpu, 1_000_000, func(dst []byte, i int) []byte { return fmt.Append(dst, i) }, func(int, int) {})
+	require.ErrorIs(t, cpu.Err(), context.Canceled)
+	require.Less(t, table.Len(), 10_000)
+}
+
+func TestValuesOfAKey(t *testing.T) {
+	values := []string{"", "a", strings.Repeat("x", 127), "\x00", ""}
+	var key []byte
+	for _, v := range values {
+		key = AppendValue(key, v)
+	}
+	for i, want := range values {
+		before, value, after := Around(key, i)
+		require.Equal(t, want, string(value))
+		require.Equal(t, string(key), string(before)+string(AppendValue(nil, value))+string(after))
+	}
+}
