@@ -197,7 +197,11 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Reques
 	if err != nil {
 		return engine.Result{}, err
 	}
-	if metric, ok := p.(engine.MetricRequest); ok && metric.Counts && !seriesOf(a.result.Value).HasCounts() {
+	metric, _ := p.(engine.MetricRequest)
+	if _, flat := a.result.Value.(*engine.Groups); flat && (!metric.Groups || !metric.Instant) {
+		return engine.Result{}, fmt.Errorf("%w: it has flat groups, which were not requested", errAnswer)
+	}
+	if metric.Counts && !seriesOf(a.result.Value).HasCounts() {
 		return engine.Result{}, fmt.Errorf("%w: a partial result for an average has sums but no counts", errAnswer)
 	}
 	return a.result, nil

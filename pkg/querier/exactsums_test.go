@@ -18,9 +18,14 @@ import (
 // TestSumsAreExactInParts checks that a sum of decimals is the same to the last digit for any number of members, shards
 // and slices of the window, and from the cache.
 func TestSumsAreExactInParts(t *testing.T) {
-	for _, members := range []int{0, 2} {
+	// Without slices, the members send flat groups.
+	for _, c := range []struct {
+		members int
+		slice   time.Duration
+	}{{0, 10 * time.Minute}, {2, 10 * time.Minute}, {2, 0}} {
+		members := c.members
 		w := newWorld(t, members, func(l *limits.Limits, _ *querier.Config, _ *querier.Deps) {
-			l.TSDBMaxBytesPerShard, l.SplitInstantMetricQueriesByInterval = 1, 10*time.Minute
+			l.TSDBMaxBytesPerShard, l.SplitInstantMetricQueriesByInterval = 1, c.slice
 		})
 		sum := new(big.Rat)
 		end := w.now.Add(-time.Hour).Truncate(time.Hour)

@@ -31,6 +31,7 @@ func sampleSubqueries(t testing.TB) []*subquery {
 	lines := engine.LogRequest{Step: time.Minute, Interval: time.Second, Limit: 7, Categorize: true, Origins: true}
 	return []*subquery{
 		of(`topk(2, rate({app="a"} |= "x" [5m] offset -1m))`, engine.MetricRequest{Step: time.Minute, Instant: true, Rests: true}),
+		of(`sum by (x) (rate({app="a"} | json [5m]))`, engine.MetricRequest{Instant: true, Groups: true}),
 		of(`avg_over_time({app="a"} | unwrap x [5m])`, engine.MetricRequest{Step: time.Minute, Counts: true}),
 		of(`quantile_over_time(0.5, {app="a"} | unwrap x [5m])`, engine.MetricRequest{Step: time.Minute, Samples: true}),
 		of(`{app="a"} |= "x"`, lines),
@@ -116,6 +117,7 @@ func FuzzAnswer(f *testing.F) {
 		f.Add(appendAnswer(nil, a))
 	}
 	f.Add(appendAnswer(nil, &answer{failed: errors.New("x")}))
+	f.Add(appendAnswer(nil, &answer{result: engine.Result{Value: twoGroups()}}))
 	app := labels.FromStrings("app", "a")
 	sums := &tally{groups: map[labels.Labels]*Volume{app: {Labels: app, Bytes: []int64{1, 2}}}}
 	f.Add(appendAnswer(nil, &answer{tally: appendTally(nil, sums)}))

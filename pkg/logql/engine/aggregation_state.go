@@ -49,7 +49,7 @@ type windowAccumulator[C any] struct {
 
 func newWindowAccumulator[C any](kind *cellKind[C], buckets int) *windowAccumulator[C] {
 	if buckets == 1 {
-		// An instant query may have very many series of a single cell: each is one allocation.
+		// An instant query may have very many accumulators of a single cell: each is one allocation.
 		one := &struct {
 			store windowAccumulator[C]
 			pages [1]cellPage[C]

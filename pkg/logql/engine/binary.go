@@ -13,12 +13,23 @@ import (
 
 // binary evaluates an operator and both its sides.
 func (e *evaluation) binary(ctx context.Context, expr *syntax.BinaryExpr) (operand, error) {
-	left, err := e.evaluate(ctx, expr.Left)
+	left, err := e.evaluateFlat(ctx, expr.Left)
 	if err != nil {
 		return operand{}, err
 	}
-	right, err := e.evaluate(ctx, expr.Right)
-	if err != nil {
+	right, err := e.evaluateFlat(ctx, expr.Right)
+	switch {
+	case err != nil:
+		return operand{}, err
+	case left.groups != nil && right.number:
+		return e.operateOnGroups(expr, left.groups, right.at(0), false)
+	case right.groups != nil && left.number:
+		return e.operateOnGroups(expr, right.groups, left.at(0), true)
+	}
+	if left, err = e.withLabels(left); err != nil {
+		return operand{}, err
+	}
+	if right, err = e.withLabels(right); err != nil {
 		return operand{}, err
 	}
 	if err := e.q.acct.hold(int64(e.steps.n) * columnBytes * int64(left.columns()+right.columns())); err != nil {

@@ -81,7 +81,8 @@ func (e *earlyEnd) reset() {
 // shorten drops the steps from n on, also from the results of the scans so far.
 func (e *evaluation) shorten(n int) {
 	e.steps.n = n
-	for _, m := range e.ranges {
+	for _, o := range e.ranges {
+		m := o.matrix // Only an instant query has groups.
 		m.steps = n
 		for i, c := range m.columns {
 			m.columns[i] = &matrixColumn{

@@ -9,7 +9,7 @@
 //   - steps: the evaluation times of a metric query.
 //   - buckets: the spans of time between all ends of the windows of a range aggregation. So every window is a run of
 //     whole buckets.
-//   - accumulator: the aggregation state of one series in each bucket.
+//   - accumulator: the aggregation state of one series in each bucket. With one bucket, most series are a bare cell.
 //
 // A log query reads the most promising data first. Chunks and blocks wait in a priority queue, ordered by the best time
 // that they can hold. The query ends when the result is full and nothing in the queue can be better than its worst
@@ -23,7 +23,8 @@
 // What can be computed close to the data, in the scan or in shards on other members, is decided in pushdown.go.
 //
 // An expression is evaluated column by column. A matrix has a value for each series and step, and whether it is
-// present. An instant query is a matrix with one step.
+// present. An instant query is a matrix with one step. But the groups of its scans get labels only where an operator
+// needs them (group_operators.go).
 //
 // Windows, operators and sorts report their work to query.cpu, so that they take turns and end with the query.
 //

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
@@ -54,6 +55,10 @@ func ErrorName(err error) string {
 
 // NamedError returns an error of that text which is the sentinel of a name; of an unknown one, ErrPipeline.
 func NamedError(name, text string) error {
+	// Members send only the name and the text. With other advice, the error is still ErrMaxMemory.
+	if fault, ok := strings.CutSuffix(text, "; "+memoryAdvice); ok && name == ErrorName(ErrMaxMemory) {
+		return &MemoryError{Fault: fault, Advice: memoryAdvice}
+	}
 	for _, n := range names {
 		if n.name == name {
 			return &queryError{sentinel: n.sentinel, text: text}
@@ -97,6 +102,22 @@ func CardinalityError(found, limit int) error {
 	return queryErrorf(ErrCardinality, "cardinality limit exceeded: the selector matches %d streams, more than the limit of %d "+
 		"(limits_config.cardinality_limit); consider more specific stream selectors", found, limit)
 }
+
+// MemoryError is the ErrMaxMemory of a query whose series, samples or entries do not fit.
+type MemoryError struct {
+	// Fault says what is wrong.
+	Fault string
+	// Advice says what to change. A caller whose user has not written the LogQL may replace it.
+	Advice string
+}
+
+const memoryAdvice = "consider aggregating by fewer labels, a longer step or a shorter time range"
+
+// Error returns the fault and the advice.
+func (e *MemoryError) Error() string { return e.Fault + "; " + e.Advice }
+
+// Unwrap returns ErrMaxMemory.
+func (e *MemoryError) Unwrap() error { return ErrMaxMemory }
 
 // queryError is an error with a text of its own that is one of the sentinels.
 type queryError struct {

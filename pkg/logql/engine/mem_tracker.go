@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -79,9 +80,6 @@ func (a *memTracker) reload(b *chunk.Batch, s *blockplan.Step) error {
 	return nil
 }
 
-// MemoryAdvice ends the error of Hold.
-const MemoryAdvice = "consider aggregating by fewer labels, a longer step or a shorter time range"
-
 // Hold takes n bytes of Memory for what stays between the runs of a query, such as results. A negative number releases
 // them, which never fails.
 func (l *Limits) Hold(n int64) error {
@@ -91,7 +89,7 @@ func (l *Limits) Hold(n int64) error {
 	}
 	err := l.Memory.Take(n)
 	if errors.Is(err, membudget.ErrTooLarge) {
-		return queryErrorf(ErrMaxMemory, "%s (limit: %d bytes); %s", ErrMaxMemory, l.Memory.Limit(), MemoryAdvice)
+		return &MemoryError{Fault: fmt.Sprintf("%s (limit: %d bytes)", ErrMaxMemory, l.Memory.Limit()), Advice: memoryAdvice}
 	}
 	return err
 }

@@ -96,7 +96,7 @@ func TestOperatorsEndWithTheirQuery(t *testing.T) {
 			e, err := q.newEvaluation(expr.(syntax.SampleExpr), &MetricRequest{Instant: true})
 			require.NoError(t, err)
 			for _, plan := range e.plans {
-				plan.pushdown, e.ranges[plan.key] = pushdown{}, fromSeries(nil, series, e.steps)
+				plan.pushdown, e.ranges[plan.key] = pushdown{}, operand{matrix: fromSeries(nil, series, e.steps)}
 			}
 			_, _ = e.evaluate(t.Context(), expr.(syntax.SampleExpr))
 			require.ErrorIs(t, q.cpu.Err(), context.Canceled)

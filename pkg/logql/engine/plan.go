@@ -20,9 +20,12 @@ type rangePlan struct {
 	absent bool
 	// newAccumulator returns the accumulator of a series.
 	newAccumulator func(b *buckets) accumulator
+	// newCells returns a cellStore, which replaces the accumulators of one bucket. It is nil if they need more than a
+	// cell.
+	newCells func() seriesStore
 	// nesting is nil unless the accumulators are nestedAccumulators.
 	nesting *nesting
-	// additive plans count entries or bytes: their accumulators are windowAccumulator[float64] of sums.
+	// additive plans count entries or bytes: their cells are sums.
 	additive bool
 	// extreme plans want the least or the greatest sample, for which a repeated value changes nothing.
 	extreme bool
@@ -95,6 +98,7 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed pushdown, levels pipeline
 		p.nesting = &nesting{inner: p.newAccumulator, per: p.per, timed: p.timed, outer: vectorAccumulators[p.outer]}
 		p.newAccumulator, p.per = p.nesting.newAccumulator, 1
 		p.additive, p.extreme = false, false
+		p.newCells = nil
 	}
 	return p, nil
 }

@@ -9,7 +9,7 @@ import (
 	"logstore/pkg/model"
 )
 
-// Value is what a query yields: Streams, Matrix, Vector, Scalar or Catalogue.
+// Value is what a query yields: Streams, Matrix, Vector, *Groups, Scalar or Catalogue.
 type Value interface{ Type() string }
 
 // LogStream is a label set of the result and its entries in the query's direction.

@@ -30,21 +30,21 @@ func isAboveOne(text string) bool {
 }
 
 // notePercentage judges a comparison by the rows of a table.
-func (r *run) notePercentage(c *searchexpr.Comparison, table *Result) {
-	if !isPercentage(c) || table.Columns[c.Column].Unit == UnitRatio {
+func (r *run) notePercentage(c *searchexpr.Comparison, table *selection) {
+	if !isPercentage(c) || table.columns[c.Column].Unit == UnitRatio {
 		return
 	}
-	field, i := table.Columns[c.Column].Name, c.Column-len(r.pipes.By)
+	field, i := table.columns[c.Column].Name, c.Column-len(r.pipes.By)
 	if i >= 0 && i < len(r.pipes.Columns) {
 		field = r.pipes.Columns[i].Field
 	}
-	isNoFraction := func(row Row) bool {
+	isNoFraction := func(n int) bool {
 		if i >= 0 {
-			return math.Abs(row.Figures[i]) > 1
+			return math.Abs(table.figure(n, i)) > 1
 		}
-		return isAboveOne(row.Group[c.Column])
+		return isAboveOne(table.value(n, c.Column))
 	}
-	if percentName.MatchString(field) || slices.ContainsFunc(table.Rows, isNoFraction) {
+	if percentName.MatchString(field) || slices.ContainsFunc(table.rows, isNoFraction) {
 		r.advice.note(r.parsed.percentageNote(c))
 	}
 }
