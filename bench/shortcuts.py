@@ -268,7 +268,7 @@ def tables_load(run: Run, args: argparse.Namespace) -> None:
     store.flush()
     for switch, name, search in (
         ("wanted-part", "top routes", "service_name:proxy | top 3 route"),
-        ("select-top", "top of many users", "service_name:api | top 10 user"),
+        ("select-top column-keys flat-groups", "top of many users", "service_name:api | top 10 user"),
         ("list-filter", "whole requests", "*:in(service_name:api level>=error | fields request_id) | stats count()"),
     ):
         measure(store, "tables", switch, {name: functools.partial(ask, search)}, cold=True)
