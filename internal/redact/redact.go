@@ -36,7 +36,11 @@ func URL(s string) string {
 }
 
 // address matches an address in a text, or the path and parameters of a request, which servers repeat in errors.
-var address = regexp.MustCompile(`([A-Za-z][A-Za-z0-9+.-]*://|/[^\s"'` + "`" + `?]*\?)[^\s"'` + "`" + `]+`)
+var address = regexp.MustCompile(
+	`([A-Za-z][A-Za-z0-9+.-]*://|(?:POST )?/[^\s"'` + "`" + `?]*\?)[^\s"'` + "`" + `]+`)
+
+// ownRequest matches the request that the store's errors advise. Its parameter is the name of a member, not a secret.
+var ownRequest = regexp.MustCompile(`^POST /ring\?forget(=[^&;?#@]*)?$`)
 
 // Text applies URL to all addresses in a text, such as the error of a client or the response of a server.
 func Text(s string) string {
@@ -46,7 +50,11 @@ func Text(s string) string {
 	return address.ReplaceAllStringFunc(s, func(found string) string {
 		// Punctuation after an address is not part of it.
 		bare := strings.TrimRight(found, ":,.;)]}>")
-		return URL(bare) + found[len(bare):]
+		if ownRequest.MatchString(bare) {
+			return found
+		}
+		target := strings.TrimPrefix(bare, "POST ")
+		return bare[:len(bare)-len(target)] + URL(target) + found[len(bare):]
 	})
 }
 

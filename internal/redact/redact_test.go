@@ -41,6 +41,13 @@ func TestText(t *testing.T) {
 	f("see https://h/x?t=hush: it failed", "see https://h/x?t=<redacted>: it failed")
 	f("two: http://h/?t=hush http://g/?u=hush.", "two: http://h/?t=<redacted> http://g/?u=<redacted>.")
 	f("404: no handler for /api/x?t=hush&u=hush", "404: no handler for /api/x?t=<redacted>&u=<redacted>")
+	f("Cannot POST /hook?t=hush", "Cannot POST /hook?t=<redacted>")
+
+	// The store's own advice has no secret, but a request that resembles it may.
+	f("a (if it is gone, POST /ring?forget=loki-3), b", "a (if it is gone, POST /ring?forget=loki-3), b")
+	f("forgotten (POST /ring?forget): late", "forgotten (POST /ring?forget): late")
+	f("POST /ring?forget=a&t=hush", "POST /ring?forget=<redacted>&t=<redacted>")
+	f("POST http://h/ring?forget=hush", "POST http://h/ring?forget=<redacted>")
 }
 
 func TestError(t *testing.T) {

@@ -160,6 +160,7 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 		return nil, err
 	}
 	a.private().Umask()
+	a.hideDirectories()
 	a.writable.dirs = a.localDirectories()
 	for _, step := range []struct {
 		name string

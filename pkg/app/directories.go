@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
 	"logstore/internal/diskbudget"
+	"logstore/internal/redact"
 	"logstore/pkg/config"
 )
 
@@ -49,6 +50,13 @@ func (a *App) directories() []directory {
 		dirs = append(dirs, directory{"the directory of the rules", set.Rules.Directory, ""})
 	}
 	return dirs
+}
+
+// hideDirectories keeps the configured directories out of the errors that clients get.
+func (a *App) hideDirectories() {
+	for _, d := range a.directories() {
+		redact.AddDirectory(d.path)
+	}
 }
 
 // check returns an error if a file, or a link that leads nowhere, stands where the directory or one above it has to be.

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"logstore/internal/redact"
 	"logstore/pkg/config"
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/format/schema"
@@ -96,8 +97,10 @@ func (b *Buckets) openAs(name string, where config.ObjectStore, markers []string
 	return b.open[name], nil
 }
 
-// guard restricts the writes to a bucket. Every bucket that is opened passes through it.
+// guard restricts the writes to a bucket, and hides its name from clients. Every bucket that is opened passes through
+// it.
 func (b *Buckets) guard(bucket objstore.Bucket) objstore.Bucket {
+	redact.AddBucket(bucket.Name())
 	if b.cfg.Logstore.ReadOnly {
 		return objstore.ReadOnly(bucket)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"logstore/internal/redact"
 	"logstore/pkg/objstore"
 )
 
@@ -72,6 +73,7 @@ func (h *Home) readRecord(ctx context.Context, b objstore.Bucket) (record, error
 	case err != nil || r.Version != version:
 		return record{}, err
 	}
+	redact.AddBucket(r.To) // Errors name that store, although the configuration may lack it.
 	return r, nil
 }
 
