@@ -44,3 +44,9 @@ func distance(a, b string, limit int) int {
 	}
 	return prev[len(b)]
 }
+
+// HintPrefix begins a Hint. The web page finds the word after it, and offers to put that word into the query.
+const HintPrefix = "did you mean "
+
+// Hint proposes a word in place of the one at the position of a syntax error.
+func Hint(word string) string { return HintPrefix + word + "?" }

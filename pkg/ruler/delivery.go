@@ -16,6 +16,14 @@ const deliveryTimeout = 2 * time.Second
 // lossWarningTime is how long a listing warns of alerts that have ended undelivered. The history keeps them for longer.
 const lossWarningTime = 24 * time.Hour
 
+// The beginnings of the warnings about notifications, by which the web page tells them from other warnings.
+const (
+	// WarnUndelivered means that alerts do not reach an Alertmanager now.
+	WarnUndelivered = "notifications are not delivered"
+	// WarnEndedUndelivered means that alerts have fired and ended without reaching an Alertmanager.
+	WarnEndedUndelivered = "notifications were not delivered"
+)
+
 // DeliveryWarnings returns a warning for each reason why a member does not deliver the alerts of a tenant, and one for
 // the alerts that have recently ended undelivered. Members that do not answer in time are left out.
 func (m *Cluster) DeliveryWarnings(ctx context.Context, id string) []string {
@@ -45,7 +53,7 @@ func deliveryWarnings(groups []rules.GroupStatus) (warnings []string) {
 		if f.Working > 0 {
 			to = "every Alertmanager"
 		}
-		warnings = append(warnings, fmt.Sprintf("notifications are not delivered to %s: %s, since %s; "+
+		warnings = append(warnings, fmt.Sprintf(WarnUndelivered+" to %s: %s, since %s; "+
 			"check ruler.alertmanager_url and the store's log", to, f.Reason, f.Since.UTC().Format(time.RFC3339)))
 	}
 	return append(warnings, lossWarnings(groups, time.Now())...)
@@ -76,7 +84,7 @@ func lossWarnings(groups []rules.GroupStatus, now time.Time) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf(
-		"notifications were not delivered for alerts that have ended: %d, most recently for the rule %s at %s",
+		WarnEndedUndelivered+" for alerts that have ended: %d, most recently for the rule %s at %s",
 		lost, lastRule, last.UTC().Format(time.RFC3339))}
 }
 

@@ -78,11 +78,13 @@ export function url(path: string, params: Params = {}): string {
   return base + path + (text ? '?' + text : '');
 }
 
-// plainly rewrites the refusal of a long time range, which any request can get.
-const plainly = (message: string) => message.replace(/^.*time range exceeds the limit.* limit: (\w+)\).*$/s, 'The time range is too long. This store allows up to $1 per query (max_query_length).');
+const tooLong = 'The time range is too long. This store allows up to ';
+
+// plainly rewrites the refusal of a long time range, which any request can get. The store sends Loki's text.
+const plainly = (message: string) => message.replace(/^.*time range exceeds the limit.* limit: (\w+)\).*$/s, `${tooLong}$1 per query (max_query_length).`);
 
 // longestRange reads the limit from that message, in its largest unit: 30d of 30d1h.
-export const longestRange = (message = '') => /^The time range is too long\..* up to (\d+[a-z])/.exec(message)?.[1];
+export const longestRange = (message = '') => /^\d+[a-z]/.exec(message.split(tooLong)[1])?.[0];
 
 // errorOf reads a failed answer. The store's API sends neither redirects nor HTML, so both come from a proxy, and a
 // redirect leads to the proxy's sign-in.

@@ -2,6 +2,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { accessInDoubt, LokiError, noTenant, tenant } from './api';
 import { askFeatures } from './features';
+import { lacksScope, lacksTenant } from './messages.json';
 import { Notice } from './parts';
 import { chooseTenant } from './tenant';
 
@@ -22,7 +23,7 @@ export function returnFromSignIn() {
 
 // keepsOut is false for a user who only lacks a tenant or the scope read, because such a user can still use Operate.
 const keepsOut = (error: unknown) =>
-  error instanceof LokiError && error.refused && error.message !== noTenant && !/not allow this$/.test(error.message);
+  error instanceof LokiError && error.refused && error.message !== noTenant && !error.message.endsWith(lacksScope);
 
 // useRefusal returns the answer that keeps the user out. One refused request may only lack a scope, so a route that
 // every reader may use decides. It is asked again when the user returns, maybe from a sign-in in another tab.
@@ -55,7 +56,7 @@ export function SessionNotice() {
   const refusal = useRefusal();
   if (!refusal) return null;
 
-  const otherTenant = tenant.get() && /not allow the tenant/.test(refusal.message);
+  const otherTenant = tenant.get() && refusal.message.includes(lacksTenant);
   return (
     <aside class="session" aria-label="Session">
       <Notice

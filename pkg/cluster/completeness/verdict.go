@@ -14,7 +14,7 @@ import (
 const maxNamed = 5
 
 // Warnings of an answer that may lack lines, or may have deleted ones. The first three are followed by the members
-// that cause them.
+// that cause them. Members of different releases recognize each other's warnings by these texts, so do not reword them.
 const (
 	// WarnTooMany means that all replicas of a line may be on missing members.
 	WarnTooMany = "more members are down than there are spare replicas: " +
@@ -44,6 +44,9 @@ const (
 	WarnUnflushed = "this store is read-only, so the lines that Loki has not flushed yet are missing; " +
 		"answers are complete up to "
 )
+
+// MembersMark precedes the members that a warning names. The web page then offers the list of members.
+const MembersMark = "; members: "
 
 // MissesLines reports whether a warning says that lines may be missing. It goes by the text, because members send
 // their warnings to each other as text.
@@ -102,7 +105,7 @@ func causes(f *logql.FetchStats) string {
 	if len(members) > maxNamed {
 		members = append(members[:maxNamed], fmt.Sprintf("and %d more, which /ring lists", len(members)-maxNamed))
 	}
-	return "; members: " + strings.Join(members, ", ")
+	return MembersMark + strings.Join(members, ", ")
 }
 
 // record adds a finding to the facts of an answer.

@@ -126,7 +126,7 @@ func pipeHint(name string) string {
 	case near != "":
 		return pipeForms[near]
 	case didyoumean.Nearest(name, stageNames...) != "":
-		return "did you mean " + didyoumean.Nearest(name, stageNames...) + "?"
+		return didyoumean.Hint(didyoumean.Nearest(name, stageNames...))
 	}
 	return "the pipes are stats, top, histogram, where, sort, limit, fields and the stages of LogQL; " +
 		"for alternatives write OR, and put text with a | in double quotes"
@@ -137,14 +137,14 @@ func functionHint(name string) string {
 		return hint
 	}
 	if near := didyoumean.Nearest(name, functions...); near != "" {
-		return "did you mean " + near + "?"
+		return didyoumean.Hint(near)
 	}
 	return "the functions are " + strings.Join(functions, ", ") + ", and percentiles such as p95"
 }
 
 func columnHint(name string, names []string) string {
 	if near := didyoumean.Nearest(name, names...); near != "" && name != "" {
-		return "did you mean " + Quote(near) + "?"
+		return didyoumean.Hint(Quote(near))
 	}
 	quoted := make([]string, len(names))
 	for i := range names {

@@ -7,6 +7,9 @@ import (
 	"logstore/internal/didyoumean"
 )
 
+// StringCompared begins the message for a filter such as status > "500". The web page offers to remove the quotes.
+const StringCompared = "a string cannot be compared with "
+
 // ParseError is a syntax error in a query and its position.
 type ParseError struct {
 	// Line and Col count from one; Col counts characters.
@@ -83,7 +86,7 @@ func NewError(query string, pos int, message, hint string) *ParseError {
 // didYouMean is the hint that proposes the nearest of the words, or "".
 func didYouMean(word string, words ...string) string {
 	if w := didyoumean.Nearest(word, words...); w != "" && !strings.EqualFold(w, word) {
-		return "did you mean " + w + "?"
+		return didyoumean.Hint(w)
 	}
 	return ""
 }

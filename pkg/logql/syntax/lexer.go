@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"logstore/internal/bytesize"
+	"logstore/internal/didyoumean"
 )
 
 // kind is the kind of a token.
@@ -104,7 +105,7 @@ func (l *lexer) operator(rest string, r rune) token {
 	t := token{kind: tokBad, text: "unexpected character " + strconv.QuoteRune(r)}
 	switch r {
 	case '&':
-		t.hint = "did you mean and?"
+		t.hint = didyoumean.Hint("and")
 	case '!':
 		t.hint = "did you mean != or !~?"
 	case ':':

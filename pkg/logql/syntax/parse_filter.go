@@ -140,7 +140,7 @@ func (p *parser) parseComparison(name token) (LabelFilter, error) {
 		}
 		filter.Conversion, filter.Value, filter.Text = "bytes", float64(t.bytes), bytesText(t.bytes)
 	case tokString:
-		return nil, p.fail(opToken, "a string cannot be compared with "+opToken.text,
+		return nil, p.fail(opToken, StringCompared+opToken.text,
 			"use =, !=, =~ or !~, or remove the quotes")
 	default:
 		return nil, p.unexpected("a string in double quotes, a number, a duration, a size", "ip()")

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"logstore/internal/didyoumean"
 )
 
 // parseExpr parses an expression whose binary operators have a higher precedence than the given one.
@@ -289,7 +291,7 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 		return nil, p.fail(function, name+" needs an unwrap",
 			"add | unwrap FIELD before the range, to choose the value to aggregate")
 	case !op.AllowsUnwrap() && parts.unwrap != nil:
-		return nil, p.fail(parts.unwrapToken, name+" cannot be used with unwrap", "did you mean sum_over_time?")
+		return nil, p.fail(parts.unwrapToken, name+" cannot be used with unwrap", didyoumean.Hint("sum_over_time"))
 	}
 	agg.Query, agg.Unwrap, agg.Range, agg.Offset = parts.query, parts.unwrap, parts.interval, parts.offset
 	if counted != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/didyoumean"
 	"logstore/internal/labelmatch"
 	"logstore/pkg/logql/searchexpr"
 )
@@ -279,7 +280,7 @@ func (p *parser) trailing(t token) error {
 	hint := ""
 	switch {
 	case t.is("=~"):
-		hint = "did you mean |~?"
+		hint = didyoumean.Hint("|~")
 	case t.is("="), t.is("=="):
 		hint = "did you mean |= (for lines) or == (for samples)?"
 	case t.is(")"):
@@ -381,7 +382,7 @@ func (p *parser) parseMatcher(name string) (*labels.Matcher, error) {
 	if !isMatchOp(t) {
 		hint := ""
 		if t.is("==") {
-			hint = "did you mean =?"
+			hint = didyoumean.Hint("=")
 		}
 		return nil, p.unexpectedHint(hint, "=", "!=", "=~", "!~")
 	}

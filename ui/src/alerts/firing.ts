@@ -3,6 +3,7 @@ import { json, type Labels, labelNames, labelValues, ns } from '../api';
 import { loadFeatures } from '../features';
 import { inScope, scopeSelector } from '../home/scope';
 import { quote, selectorOf } from '../logql';
+import { endedUndelivered, undelivered } from '../messages.json';
 import { usePoll } from '../operate/poll';
 
 export interface Alert {
@@ -16,10 +17,10 @@ export interface Alert {
 }
 
 // isUndelivered tells the store's warning about notifications from its other warnings.
-export const isUndelivered = (warning: string) => warning.startsWith('notifications are not delivered');
+export const isUndelivered = (warning: string) => warning.startsWith(undelivered);
 
 // wasUndelivered tells the warning about alerts that have ended without a notification.
-export const wasUndelivered = (warning: string) => warning.startsWith('notifications were not delivered');
+export const wasUndelivered = (warning: string) => warning.startsWith(endedUndelivered);
 
 // meets tells whether labels meet a matcher. It returns undefined if they lack its label.
 function meets(labels: Labels, matcher: string): boolean | undefined {

@@ -1,3 +1,4 @@
+import { didYouMean, stringCompared } from './messages.json';
 import { Notice } from '../parts';
 import type { Range } from '../time';
 import { shortened } from '../toolong';
@@ -15,8 +16,8 @@ function withUnit({ message, query }: Fault): { advice: string; query: string } 
 
 // corrected is the query with the word that the store proposes.
 function corrected({ message, query }: Fault): string {
-  const word = /did you mean ([\w|=~!<>]+)\?/.exec(message)?.[1], at = /line (\d+), col (\d+)/.exec(message);
-  if (at && /string cannot (be compared|stand behind)/.test(message)) return query.replace(/([<>]=?|==)\s*"([\d.]+\w*)"/, '$1 $2');
+  const word = /^([\w|=~!<>]+)\?/.exec(message.split(didYouMean)[1])?.[1], at = /line (\d+), col (\d+)/.exec(message);
+  if (at && message.includes(stringCompared)) return query.replace(/([<>]=?|==)\s*"([\d.]+\w*)"/, '$1 $2');
   if (!word || !at) return '';
   const lines = query.split('\n'), line = Number(at[1]) - 1, col = Number(at[2]) - 1;
   if (lines[line] === undefined) return '';

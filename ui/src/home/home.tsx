@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { keepRange } from '../explore/asked';
 import { Waiting } from '../explore/load';
+import { members } from '../messages.json';
 import { Nearest } from '../nearest';
 import { Loading, Notice, Restricted } from '../parts';
 import { beforeText, clockText, spanText } from '../span';
@@ -112,7 +113,7 @@ export function HomePage({ place }: { place: Place }) {
       {[...new Set([...(seen?.warnings ?? []), ...(seen?.found?.warnings ?? [])])].map((warning) => (
         <Notice kind="odd" key={warning}>
           {warning}{' '}
-          {/member/.test(warning) && (
+          {warning.includes(members) && (
             <a class="link" href="#/ring">
               Show members
             </a>

@@ -18,6 +18,7 @@ import { asFile } from './export';
 import { GroupBy, useLabels } from './groupby';
 import { Choice, Duration, LabelsInput } from './inputs';
 import { type Condition, type Form, type Meaning, meaningOf, unexplained } from './meaning';
+import { conflict } from './messages.json';
 import { type Asked, openAlert } from './openalert';
 import { draft, hasWhere, usePreview } from './preview';
 import { compares, type Details, durationMs, fromStored, mayGroup, missesSingleLine, ruleYAML, toStored } from './rule';
@@ -114,7 +115,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   };
   const newer =
     edited &&
-    status.error?.startsWith('conflict') &&
+    status.error?.startsWith(conflict) &&
     !other &&
     existing?.find(
       (r) => r.namespace === edited.namespace && r.group === edited.group && ruleName(r.rule) === ruleName(edited.rule),
@@ -311,7 +312,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
               label="Load latest"
               act={newer ? () => openAlert({ query, range, edit: newer }) : undefined}
             >
-              Not saved: {status.error.replace(/^conflict: /, '')}
+              Not saved: {status.error.replace(conflict, '')}
             </Notice>
           )}
           {other && !status.busy && (
