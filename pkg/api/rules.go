@@ -127,7 +127,7 @@ func writeRules(w http.ResponseWriter, v any, warnings []string) error {
 		return err
 	}
 	for _, warning := range warnings {
-		text = append([]byte("# Warning: "+warning+"\n"), text...)
+		text = append([]byte(rules.WarningComment+warning+"\n"), text...)
 	}
 	w.Header().Set("Content-Type", "application/yaml")
 	_, err = w.Write(text)

@@ -128,7 +128,7 @@ func (c *converter) keep(v *yaml.Node, path string, line int) bool {
 // repair changes or removes a rejected key, and reports whether it stays.
 func (c *converter) repair(v *yaml.Node, path string, line int, why string) bool {
 	switch {
-	case strings.HasPrefix(why, "unknown key"):
+	case strings.HasPrefix(why, unknownKey):
 		c.change(line, path, "removed", "No release of Loki accepts the key in this position ("+why+").")
 		return false
 	case strings.HasSuffix(path, "kvstore.store") && !strings.HasPrefix(path, "query_scheduler."):

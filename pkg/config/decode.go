@@ -267,10 +267,13 @@ func (d *decoder) ignore(n *yaml.Node, path string) {
 	}
 }
 
+// unknownKey begins the error for a key that no release of Loki has in that block.
+const unknownKey = "unknown key"
+
 // unknown reports an unknown key, and suggests a similar one.
 func (d *decoder) unknown(n *yaml.Node, t reflect.Type, name, path string, known *key) {
 	if len(d.errs) >= maxErrors {
-		d.fail(n, "", "unknown key") // not reported any more, so the slow search for suggestions is skipped
+		d.fail(n, "", unknownKey) // not reported any more, so the slow search for suggestions is skipped
 		return
 	}
 	candidates := known.names()
@@ -282,14 +285,14 @@ func (d *decoder) unknown(n *yaml.Node, t reflect.Type, name, path string, known
 	sort.Strings(candidates)
 	full := joinPath(path, name)
 	if near := nearest(name, slices.Compact(candidates)); near != "" {
-		d.fail(n, full, "unknown key, did you mean %s?", near)
+		d.fail(n, full, unknownKey+", did you mean %s?", near)
 		return
 	}
 	if elsewhere := knownKeys().findEverywhere(name, 3); len(elsewhere) > 0 {
-		d.fail(n, full, "unknown key in this block, but valid as %s", strings.Join(elsewhere, ", "))
+		d.fail(n, full, unknownKey+" in this block, but valid as %s", strings.Join(elsewhere, ", "))
 		return
 	}
-	d.fail(n, full, "unknown key")
+	d.fail(n, full, unknownKey)
 }
 
 func (d *decoder) at(n *yaml.Node) position {

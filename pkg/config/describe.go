@@ -43,7 +43,7 @@ func ofEnd(list map[string]string, path string) (text, before string, ok bool) {
 
 var (
 	descriptions = sync.OnceValue(func() map[string]string {
-		out := texts(describeText)
+		out := texts(spellOut(describeText))
 		for _, def := range flagDefs() {
 			out[def.key] = def.help
 		}
@@ -113,9 +113,15 @@ func Describe(path string) string {
 	return text
 }
 
+// oldName begins the description of a renamed key, and is followed by the new key.
+const oldName = "Old name of "
+
+// spellOut writes oldName where describe.txt and flags.txt have @old.
+func spellOut(text string) string { return strings.ReplaceAll(text, "@old ", oldName) }
+
 // newName returns the new key if the description of a key calls it an old name, else "".
 func newName(path string) string {
-	text, old := strings.CutPrefix(Describe(path), "Old name of ")
+	text, old := strings.CutPrefix(Describe(path), oldName)
 	if !old {
 		return ""
 	}

@@ -16,7 +16,7 @@ var flagsText string
 
 // flagDefs are the flags of keys, in the order of flags.txt.
 var flagDefs = sync.OnceValue(func() []flagDef {
-	defs, err := parseFlagDefs(flagsText)
+	defs, err := parseFlagDefs(spellOut(flagsText))
 	if err != nil {
 		panic("BUG: flags.txt: " + err.Error())
 	}

@@ -6,6 +6,7 @@ import (
 
 	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
 )
 
@@ -90,12 +91,12 @@ func (c *validator) unreadParts(req *wire.PushRequest, r *wire.Refused) []part {
 }
 
 // unavailableReason says why no ingester has stored a push. It reads the text, because a peer sends no more of the
-// cause.
+// cause. Members of other releases send and read the same texts, so these must not change.
 func unavailableReason(err error) string {
 	switch text := err.Error(); {
 	case strings.Contains(text, wal.ErrNoSpace.Error()):
 		return discards.DiskFull
-	case strings.Contains(text, "memory_limit"):
+	case strings.Contains(text, writeapi.MemoryLimitMark):
 		return discards.MemoryLimit
 	}
 	return discards.Unavailable

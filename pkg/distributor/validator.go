@@ -245,8 +245,9 @@ func (c *validator) refuse(e *wire.PushEntry, reason string, text func() string)
 func (c *validator) badTime(info *streamInfo, e *wire.PushEntry) {
 	if e.Timestamp < c.schema {
 		c.refuse(e, writeapi.NoSchema.Reason(), func() string {
-			return fmt.Sprintf("no schema config found for time %s of an entry for stream '%s': the first period of schema_config begins at %s%s",
-				rfc3339(e.Timestamp), truncate.Short(info.text), rfc3339(c.schema), timeUnitHint(e.Timestamp))
+			return fmt.Sprintf("no schema config found for time %s of an entry for stream '%s': the %s%s%s",
+				rfc3339(e.Timestamp), truncate.Short(info.text), writeapi.FirstPeriodMark,
+				rfc3339(c.schema), timeUnitHint(e.Timestamp))
 		})
 		return
 	}

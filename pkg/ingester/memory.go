@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"logstore/internal/backoff"
+	"logstore/pkg/push/writeapi"
 )
 
 // memoryAccount counts the memory of all chunks, and holds pushes back at the limits. It frees nothing itself, but
@@ -70,7 +71,7 @@ func (m *memoryAccount) check(t *tenantState) error {
 	}
 	m.metrics.memoryRejected.Inc()
 	return fmt.Errorf("%w: %d bytes of entries are waiting to be flushed, %d of them from this tenant; "+
-		"logstore.memory_limit is %d", ErrMemory, used, own, m.configuredLimit)
+		"logstore.%s is %d", ErrMemory, used, own, writeapi.MemoryLimitMark, m.configuredLimit)
 }
 
 // softLimit returns the memory beyond which chunks are flushed early.

@@ -14,10 +14,20 @@ import (
 	"logstore/pkg/format/logline/meaning"
 )
 
+// The marks of a gap. Each has the number of bytes or items that are left out.
+const (
+	gapInText  = "[+%d bytes]"
+	gapInList  = " and %d more"
+	gapOfQuery = "logql: left out, it has %d bytes"
+)
+
 var (
 	quotedText = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|` + "`[^`\n]*`")
-	gapMark    = regexp.MustCompile(`\[\+\d+ bytes\]| and \d+ more|logql: left out`)
+	gapMark    = regexp.MustCompile(
+		markPattern(gapInText) + "|" + markPattern(gapInList) + "|" + markPattern(gapOfQuery))
 )
+
+func markPattern(mark string) string { return strings.Replace(regexp.QuoteMeta(mark), "%d", `\d+`, 1) }
 
 // hasGap reports whether a row or a note has the mark of a shortened text or list. It reads what the agent will read,
 // so no tool can show a gap and call its result complete.
@@ -45,10 +55,10 @@ func quoteAround(text string, width, focus int) string {
 	}
 	out := strconv.Quote(text[:to])
 	if from > head {
-		out = fmt.Sprintf("%q[+%d bytes]%q", text[:head], from-head, text[from:to])
+		out = fmt.Sprintf("%q"+gapInText+"%q", text[:head], from-head, text[from:to])
 	}
 	if to < len(text) {
-		out += fmt.Sprintf("[+%d bytes]", len(text)-to)
+		out += fmt.Sprintf(gapInText, len(text)-to)
 	}
 	return out
 }
@@ -193,13 +203,13 @@ func andMore(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" and %d more", n)
+	return fmt.Sprintf(gapInList, n)
 }
 
 // logQLLine returns the line of a row that has its query. A query is never shortened, because it would not run.
 func (r *result) logQLLine(query string) string {
 	if query = printable(query); len(query) > r.budget/4 {
-		return fmt.Sprintf("\n  logql: left out, it has %d bytes", len(query))
+		return fmt.Sprintf("\n  "+gapOfQuery, len(query))
 	}
 	return "\n  logql: " + query
 }

@@ -17,6 +17,14 @@ var ErrUnavailable = errors.New("ingester unavailable")
 // ErrNoMember is the error of a push for which the ring has no member.
 var ErrNoMember = fmt.Errorf("%w: no member of the ring accepts pushes", ErrUnavailable)
 
+// These parts of errors are a format: members and commands of other releases look for them.
+const (
+	// MemoryLimitMark tells a distributor that an ingester has refused a push for lack of memory.
+	MemoryLimitMark = "memory_limit"
+	// FirstPeriodMark precedes the oldest time that the schema covers, in the format of RFC 3339.
+	FirstPeriodMark = "first period of schema_config begins at "
+)
+
 // RejectionKind is the reason why an ingester rejected entries.
 type RejectionKind uint8
 

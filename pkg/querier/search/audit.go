@@ -275,8 +275,8 @@ func (a *auditor) checkDurations(query *syntax.LogQuery, terms []string) {
 	samples, err := check.sampleServices(check.lookups, terms) // The check finds them in its cache.
 	a.err = cmp.Or(a.err, err)
 	check.checkDurations(check.lookups, terms, true)
-	for i, note := range check.advice.Notes {
-		if i == 0 && len(samples) > maxServices { // It says that only some services were checked.
+	for _, note := range check.advice.Notes {
+		if note == partlyCheckedNote(len(samples)) { // It is no evidence against the rule.
 			a.fact("%s", note)
 		} else {
 			a.warn("%s", note)

@@ -55,6 +55,12 @@ type durationCheck struct {
 var mentionsTime = regexp.MustCompile(
 	`\b\d[\d.]* ?[mnuµ]?s\b|\b\d+\.\d+ ?(?:secs?|seconds)\b|[a-z]_?[tT]ime"?[:=] ?\d{1,6}\b`)
 
+// partlyCheckedNote says that there are too many services to check them all.
+func partlyCheckedNote(services int) string {
+	return fmt.Sprintf("The store checked only %d of the %d services for durations that may be misread.",
+		maxServices, services)
+}
+
 // checkDurations names the services whose durations may be misread or missed, among the lines of some terms. usesUnits
 // is false if bare numbers are compared as they are written.
 func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
@@ -64,8 +70,7 @@ func (a *adviser) checkDurations(look lookups, terms []string, usesUnits bool) {
 	a.checkedDurations = usesUnits
 	samples, err := a.sampleServices(look, terms)
 	if len(samples) > maxServices {
-		a.note("The store checked only %d of the %d services for durations that may be misread.",
-			maxServices, len(samples))
+		a.note("%s", partlyCheckedNote(len(samples)))
 	}
 	if err != nil {
 		a.note("Some services could not be checked for durations that may be misread: %v", err)

@@ -142,5 +142,8 @@ func mapping(n *yaml.Node, known map[string]bool, what string) (map[string]posit
 	return positions, nil
 }
 
+// WarningComment begins each line with a warning before the YAML of a listing. Commands of other releases look for it.
+const WarningComment = "# Warning: "
+
 // Marshal writes a group, a list of groups or a map of namespaces as YAML.
 func Marshal(v any) ([]byte, error) { return yaml.Marshal(v) }

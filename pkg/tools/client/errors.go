@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -107,20 +108,42 @@ func isCertificate(err error) bool {
 
 // Advise adds to an error a hint on how to solve it.
 func Advise(err error) error {
-	if text := advice(err); text != "" {
+	if text := cmp.Or(addressAdvice(err), advice(err)); text != "" {
 		return fmt.Errorf("%w\n  %s", err, text)
 	}
 	return err
 }
 
+// BlamesAddress reports whether the hint of Advise is about the flag -addr.
+func BlamesAddress(err error) bool { return addressAdvice(err) != "" }
+
+func addressAdvice(err error) string {
+	var refused *StatusError
+	if errors.As(err, &refused) {
+		return refused.addressAdvice()
+	}
+	var host x509.HostnameError
+	var dns *net.DNSError
+	switch {
+	case errors.As(err, &host):
+		return "the certificate is for a different host name: use that name in -addr, or set -tls-server-name"
+	case err != nil && strings.Contains(err.Error(), "HTTP response to HTTPS client"):
+		return "the store does not use TLS at this address: use http:// in -addr"
+	case errors.As(err, &dns):
+		return "check the host in -addr (LOKI_ADDR)"
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "nothing is listening at this address: start the store, or set its address with -addr (LOKI_ADDR)"
+	}
+	return ""
+}
+
+// advice returns the hints that addressAdvice does not.
 func advice(err error) string {
 	var refused *StatusError
 	if errors.As(err, &refused) {
 		return refused.advice()
 	}
 	var authority x509.UnknownAuthorityError
-	var host x509.HostnameError
-	var dns *net.DNSError
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -128,20 +151,12 @@ func advice(err error) string {
 	switch {
 	case errors.As(err, &authority):
 		return "specify the CA that signed the store's certificate with -ca-cert (LOKI_CA_CERT_PATH)"
-	case errors.As(err, &host):
-		return "the certificate is for a different host name: use that name in -addr, or set -tls-server-name"
-	case strings.Contains(text, "HTTP response to HTTPS client"):
-		return "the store does not use TLS at this address: use http:// in -addr"
 	case strings.Contains(text, "certificate required"):
 		return "the store requires a client certificate: set -cert and -key"
 	case ended(err, text):
 		return "the store closed the connection; if it requires a client certificate, set -cert and -key"
 	case strings.Contains(text, "remote error: tls:") && strings.Contains(text, "certificate"):
 		return "the store rejected the client certificate: check -cert, and which CAs the store trusts"
-	case errors.As(err, &dns):
-		return "check the host in -addr (LOKI_ADDR)"
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return "nothing is listening at this address: start the store, or set its address with -addr (LOKI_ADDR)"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "the store took too long: use a shorter time range, or raise -timeout"
 	}
@@ -165,6 +180,16 @@ func (e *StatusError) IsTooLarge() bool { return e.Status == http.StatusRequestE
 // RejectsLines reports whether the store has read a push and will never take some of its lines.
 func (e *StatusError) RejectsLines() bool { return e.Status == http.StatusBadRequest && !e.wantsTLS() }
 
+func (e *StatusError) addressAdvice() string {
+	switch {
+	case e.Status == http.StatusNotFound && strings.Contains(e.Message, "page not found"):
+		return "check -addr: its path must be empty, or exactly the store's http_path_prefix"
+	case e.wantsTLS():
+		return "the store uses TLS: use https:// in -addr"
+	}
+	return ""
+}
+
 func (e *StatusError) advice() string {
 	switch {
 	case e.Status == http.StatusUnauthorized && strings.Contains(e.Message, "no org id"):
@@ -176,10 +201,6 @@ func (e *StatusError) advice() string {
 			"(LOKI_USERNAME, LOKI_PASSWORD, LOKI_BEARER_TOKEN_FILE)"
 	case e.Status == http.StatusForbidden:
 		return "the user lacks permission for this operation or tenant: check -username, the token and -org-id"
-	case e.Status == http.StatusNotFound && strings.Contains(e.Message, "page not found"):
-		return "check -addr: its path must be empty, or exactly the store's http_path_prefix"
-	case e.wantsTLS():
-		return "the store uses TLS: use https:// in -addr"
 	case e.Status == http.StatusBadRequest && strings.Contains(e.Message, tooLong):
 		return "use a shorter time range (-since, -from, -to), or raise the tenant's max_query_length"
 	case e.Status == http.StatusTooManyRequests:

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"logstore/pkg/push/writeapi"
 )
 
 // The answer to a push names each reason for a refusal once, with the first entry or stream and with their number.
@@ -13,8 +15,8 @@ var (
 	reasonCount = regexp.MustCompile(`(?:^|; )(\d+) errors like: `)
 	maxLineSize = regexp.MustCompile(`[Mm]ax entry size '(\d+)' bytes exceeded`)
 	tooNew      = regexp.MustCompile(`has timestamp too new: ([\dTZ:+-]+)`)
-	tooOld      = regexp.MustCompile(
-		`(?:too old: \S+ oldest acceptable timestamp is:|first period of schema_config begins at) ([\dTZ:+-]+)`)
+	tooOld      = regexp.MustCompile(`(?:too old: \S+ oldest acceptable timestamp is: |` +
+		regexp.QuoteMeta(writeapi.FirstPeriodMark) + `)([\dTZ:+-]+)`)
 )
 
 // DefersStreams reports whether the store refuses some streams of a push for now, and would take other streams.

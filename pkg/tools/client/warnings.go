@@ -3,6 +3,8 @@ package client
 import (
 	"bytes"
 	"encoding/json"
+
+	"logstore/pkg/ruler/rules"
 )
 
 // OnWarning returns a client that also calls observe for each warning. Config.Warn still gets all warnings.
@@ -19,7 +21,7 @@ func (c *Client) OnWarning(observe func(warning string)) *Client {
 // each top-level JSON object.
 func readWarnings(body []byte) (warnings []string) {
 	for line := range bytes.Lines(body) {
-		warning, ok := bytes.CutPrefix(line, []byte("# Warning: "))
+		warning, ok := bytes.CutPrefix(line, []byte(rules.WarningComment))
 		if !ok {
 			break
 		}

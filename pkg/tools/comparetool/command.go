@@ -227,9 +227,8 @@ func (j *judge) probe(ctx context.Context, tenant string) error {
 		if err == nil {
 			continue
 		}
-		// Other advice is about -addr, which this command lacks.
-		if advised := client.Advise(err); !strings.Contains(advised.Error(), "-addr") {
-			err = advised
+		if !client.BlamesAddress(err) { // This command has no -addr.
+			err = client.Advise(err)
 		}
 		return fmt.Errorf("cannot compare with %s: %w", store.Address(), err)
 	}
