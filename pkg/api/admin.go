@@ -35,7 +35,7 @@ func (a *API) index(w http.ResponseWriter, _ *http.Request) error {
 
 func (a *API) ready(w http.ResponseWriter, _ *http.Request) error {
 	if err := a.deps.Ready(); err != nil {
-		return &statusError{status: http.StatusServiceUnavailable, text: err.Error()}
+		return &statusError{status: http.StatusServiceUnavailable, text: err.Error(), cause: err}
 	}
 	writeText(w, http.StatusOK, "ready\n")
 	return nil

@@ -26,6 +26,10 @@ import (
 // statusClientClosed is the status that proxies log when a client disconnects before its answer.
 const statusClientClosed = 499
 
+// ErrUnwritable is wrapped by the error of Deps.Ready for a directory that the process cannot write to. The answer
+// names that directory, because a failed probe is often all that the operator of a container sees.
+var ErrUnwritable = errors.New("cannot write")
+
 // statusError is an error with its HTTP status.
 type statusError struct {
 	status     int
@@ -55,7 +59,9 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 		w.Header().Add("WWW-Authenticate", `Bearer realm="logstore"`)
 	}
 	status, text := statusOf(r, err)
-	text = failureText(w, status, text)
+	if redacted := failureText(w, status, text); !errors.Is(err, ErrUnwritable) {
+		text = redacted
+	}
 	rec, recorded := w.(*responseRecorder)
 	if isPush(r) {
 		if recorded && status == statusClientClosed {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"logstore/internal/server"
+	"logstore/pkg/api"
 )
 
 // writableEvery is how often the local directories are checked.
@@ -49,7 +50,8 @@ func (w *writable) check() error {
 			dir = whole
 		}
 		if err := server.MayWrite(dir); err != nil {
-			w.err = fmt.Errorf("cannot write to %s: %w: it must be owned by the user that runs logstore", dir, err)
+			w.err = fmt.Errorf("%w to %s: %w: it must be owned by the user that runs logstore",
+				api.ErrUnwritable, dir, err)
 			break
 		}
 	}
