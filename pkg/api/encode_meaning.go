@@ -19,6 +19,9 @@ type entryMeaning struct {
 	Message      string `json:"message,omitempty"`
 	MessageField string `json:"message_field,omitempty"`
 	Title        string `json:"title,omitempty"`
+	// Header stands before the message, and BeforeFields before the whole of a line in JSON or logfmt.
+	Header       meaning.Header `json:"header,omitzero"`
+	BeforeFields string         `json:"before_fields,omitempty"`
 	Exception    struct {
 		Lines      []string `json:"lines"`
 		Fields     []string `json:"fields,omitempty"`
@@ -74,9 +77,13 @@ func meaningOf(stream labels.Labels, en *engine.LogEntry) *entryMeaning {
 	}
 
 	stored := []byte(cmp.Or(en.Metadata.Get(logline.DetectedLevel), stream.Get(logline.DetectedLevel)))
-	if len(stored) > 0 && logline.LevelOfName(stored) == logline.NoLevel {
-		m.Level = logline.ReadStoredLevel(stored).Of([]byte(en.Line)).String()
+	level := logline.LevelOfName(stored)
+	if len(stored) > 0 && level == logline.NoLevel {
+		level = logline.ReadStoredLevel(stored).Of([]byte(en.Line))
+		m.Level = level.String()
 	}
+	m.Header = e.Header(level)
+	m.BeforeFields = e.BeforeFields()
 
 	r := e.Request()
 	m.Request.Method, m.Request.Path, m.Request.Status, m.Request.Fields = r.Method, r.Path, r.Status, r.Fields

@@ -57,6 +57,25 @@ test('the exception of a stack trace is in its row', async () => {
   assert.deepEqual(await row(node), ['/app/cart.js:10', node.split('\n')[4], '+ 5 lines']);
 });
 
+test('a row begins with the message, and a searched word of the header stays in sight', async () => {
+  const apache = '[Sat Mar 14 08:00:00.208965 2026] [php:error] [pid 7855:tid 7855] [client 192.0.2.13:34051] no cart';
+  assert.deepEqual(await row(apache), ['no cart [php:error] [pid 7855:tid 7855] [client 192.0.2.13:34051]']);
+  assert.deepEqual(await row('14-Mar-2026 08:00:00.123 SEVERE [exec-1] no cart'), ['no cart [exec-1]']);
+  assert.deepEqual(await row('\x1b[2m08:00:00\x1b[0m \x1b[31mERROR\x1b[0m [größe] no cart'), ['no cart [größe]']);
+  assert.deepEqual(await row('08:00:00 WARN no cart'), ['no cart WARN'], 'a level that the row does not show stays');
+  for (const word of ['34051', 'php', '208965']) {
+    const [text] = await row(`${apache} ${'x'.repeat(200)}`, { filters: `|= "${word}"`, room: 60 });
+    assert.match(text, new RegExp(`^no cart.*«${word}»`));
+  }
+});
+
+test('the name of a file is shortened in its middle', async () => {
+  const { fitted } = await source('explore/lines/columns.ts');
+  assert.equal(fitted('filename', '/var/log/apache2/shop/error.log', 160), '/var/…/shop/error.log');
+  assert.equal(fitted('filename', '/var/log/syslog', 160), '/var/log/syslog');
+  assert.equal(fitted('user', 'a'.repeat(30), 160), 'a'.repeat(30));
+});
+
 test('rows have arrays, and the names of the line', async () => {
   const order = {
     msg: 'placed',
@@ -90,7 +109,8 @@ test('the row of an access log begins with the status', async () => {
   const whole = '502 POST /api/checkout/confirm?step=2 36 ms  192.0.2.7 curl/8.5.0 upstream=orders';
   assert.deepEqual(await row(access), [whole]);
   assert.match((await row(access, { target: 12 }))[0], /^502 POST \/api\/checko… {3}36 ms {2}192.0.2.7 {7}curl/);
-  assert.deepEqual(await row('INFO:     10.0.0.1:5123 - "GET / HTTP/1.1" 200 OK'), ['200 GET /  10.0.0.1 OK']);
+  const uvicorn = 'INFO:     10.0.0.1:5123 - "GET / HTTP/1.1" 200 OK';
+  assert.deepEqual(await row(uvicorn, { attributes: { detected_level: 'info' } }), ['200 GET /  10.0.0.1 OK']);
   const sentence = 'giving up on "GET / HTTP/1.1" 502 after 3 tries';
   assert.deepEqual(await row(sentence), [sentence]);
 });

@@ -49,10 +49,16 @@ func firstLine(text string) string {
 // leadingID matches an ID that a logger writes between the parts of its header, or behind it.
 var leadingID = regexp.MustCompile(`^(?i:(?:trace|span|parent|request)[_.-]?id)(?:=|: ?)([\w-]*),? +`)
 
+// loggerWithID matches the name of a logger that is followed by brackets with an ID, as OpenTelemetry adds them.
+var loggerWithID = regexp.MustCompile(`^[\w.$-]+ +\[[^\]\n]*\b(?i:(?:trace|span)[_.-]?id)[=:][^\]\n]*\]:? +(?:- +)?`)
+
 // withoutHeader returns the message of a plain text. It begins behind the IDs, which all entries of a trace share.
 func withoutHeader(text string) string {
 	message := string(logline.Parse(bytesOf(text)).Message)
 	rest := message
+	if end := len(loggerWithID.FindString(message)); len(message) < len(text) && end < len(message) {
+		rest = message[end:]
+	}
 	for m := leadingID.FindStringSubmatch(rest); len(m) > 0 && m[0] != rest; m = leadingID.FindStringSubmatch(rest) {
 		// A sentence about an ID begins in the same way: "trace_id: not found".
 		isID := IDIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789")
@@ -73,12 +79,8 @@ func (e *Entry) ErrorText() string { return OneLine(withoutFrames(e.Error.Value)
 // Title says in one line what the entry is about: its exception, its message without a header, its error, its root
 // cause and its request. Of an access log it is the request alone.
 func (e *Entry) Title() string {
-	message := WithoutEscapes(e.Message.Value)
-	if e.Message.InMetadata || firstLine(message) == e.Exception.thrown {
-		message = firstLine(message)
-	} else {
-		message = firstLine(withoutHeader(message))
-	}
+	_, message := e.splitMessage()
+	message = firstLine(message)
 
 	request := e.Request()
 	target := strings.Join(nonEmpty(request.Status, request.Method, request.Path), " ")

@@ -34,6 +34,12 @@ export function columnsOf(names: string[], entries: Entry[], widths: Record<stri
   });
 }
 
+// fitted shortens the name of a file in its middle, since names differ at their ends. The style sheet cuts other values.
+export function fitted(name: string, value = '', width: number): string {
+  const room = Math.floor(width / digit), head = room >> 2;
+  return /file/i.test(name) && value.length > room ? `${value.slice(0, head)}…${value.slice(head + 1 - room)}` : value;
+}
+
 // moved puts a column one place further.
 export function moved(names: string[], name: string, by: number): string[] {
   const out = names.filter((n) => n !== name);

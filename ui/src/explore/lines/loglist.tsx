@@ -70,10 +70,10 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   const target = useMemo(() => Math.max(0, ...entries.slice(0, looked).map((e) => requestIn(e.line, e)?.target.length ?? 0)), [entries]);
   const inStream = useMemo(() => compareInStreams(entries, query), [entries, query]);
   const look: Look = useMemo(() => ({
-    wrap, time, date, who: whoShown, columns: cols, find, room, shown: [who, ...columns], inStream,
+    wrap, time, date, who: whoShown, whoWidth, columns: cols, find, room, shown: [who, ...columns], inStream,
     // Behind the path there is room for the duration and the client's address.
     target: wrap || small ? 0 : Math.min(target, 48, Math.max(20, room - 35)),
-  }), [wrap, time, date, who, cols, find, room, small, target, zone, inStream]);
+  }), [wrap, time, date, who, whoWidth, cols, find, room, small, target, zone, inStream]);
 
   // Rows are drawn anew only if something in them changed, and not whenever the page around them did.
   const latest = useRef(show);

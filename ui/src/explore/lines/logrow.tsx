@@ -3,14 +3,14 @@ import type { Entry } from '../../api';
 import { levelOf } from '../../level';
 import { localNs } from '../../time';
 import { plain } from './ansi';
-import type { Column } from './columns';
+import { type Column, fitted } from './columns';
 import { valueOf } from '../fields/fields';
 import type { Shown } from './excerpt';
 import { LineText } from './linetext';
 import { headline } from './message';
 import { rowOf, type Layout } from './row';
 
-export interface Look extends Layout { wrap: boolean; time: boolean; date: boolean; who: string; columns: Column[] }
+export interface Look extends Layout { wrap: boolean; time: boolean; date: boolean; who: string; whoWidth: number; columns: Column[] }
 
 interface Props { entry: Entry; look: Look; open: boolean; whole: boolean; marked: boolean; current: boolean; show: () => void; unfold: () => void }
 
@@ -23,8 +23,8 @@ export function LogRow({ entry, look, open, whole, marked, current, show, unfold
         {look.time && <time>{look.date ? at.slice(5) : at.slice(11)}</time>}
       </button>
       <b class="lv">{level === 'unknown' ? '' : level}</b>
-      {who && <span class="who" title={entry.labels[who]}>{entry.labels[who]}</span>}
-      {columns.map((c) => <span class={`cell${c.number ? ' num' : ''}`} key={c.name} title={c.name}>{plain(valueOf(entry, c.name))}</span>)}
+      {who && <span class="who" title={entry.labels[who]}>{fitted(who, entry.labels[who], look.whoWidth)}</span>}
+      {columns.map((c) => <span class={`cell${c.number ? ' num' : ''}`} key={c.name} title={c.name}>{fitted(c.name, plain(valueOf(entry, c.name)), c.width)}</span>)}
       <Text entry={entry} look={look} whole={whole} current={current} unfold={unfold} />
     </div>
   );

@@ -3,9 +3,14 @@ import type { Entry, Meaning, NamedId } from '../../api';
 import { toLevel } from '../../level';
 import { fieldsIn, fieldsOf, type Fields } from '../fields/fields';
 import { plain } from './ansi';
-import { withoutTime } from './header';
 
-export const meaningOf = (e: Entry): Meaning => e.meta.meaning ?? {};
+export const meaningOf = (e: Entry): Meaning & { header?: { text: string; source?: string }; before_fields?: string } => e.meta.meaning ?? {};
+
+// headerOf returns where the message begins in a text without colours, and what the header says about its writer.
+export function headerOf(text: string, e: Entry): { from: number; source?: string } {
+  const { header, before_fields = '' } = meaningOf(e), written = plain(header?.text ?? before_fields);
+  return text.startsWith(written) ? { from: written.length, source: header?.source } : { from: 0 };
+}
 
 // A field of JSON has its path, which is its name in the line. An array has its elements.
 export type Field = [name: string, value: string, path?: string, elements?: string[]];
@@ -51,7 +56,7 @@ const known = new WeakMap<Entry, Said | null>();
 export function saidBy(e: Entry): Said | null {
   let said = known.get(e);
   if (said !== undefined) return said;
-  const line = withoutTime(e.line), timed = line !== e.line;
+  const line = e.line.slice(meaningOf(e).before_fields?.length), timed = line !== e.line;
   const fields = timed ? fieldsOf(line) : fieldsIn(e), { parser, values } = fields;
   said = null;
   // A line that comes with pairs has more than the parser shows, such as keys in another script. Fields behind a time always come with pairs.

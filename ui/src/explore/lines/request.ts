@@ -3,8 +3,7 @@ import type { Entry } from '../../api';
 import { seconds } from '../../units';
 import { accessFields } from '../fields/access';
 import { plain } from './ansi';
-import { headerOf } from './header';
-import { meaningOf, saidBy } from './message';
+import { headerOf, meaningOf, saidBy } from './message';
 
 export interface Request {
   status: string;
@@ -26,11 +25,11 @@ export function requestIn(text: string, entry: Entry): Request | null {
   if (!request) return null;
   const [all, method, target, status] = request;
   const { duration, client, user_agent } = Object.fromEntries(fields);
-  const { from, source } = headerOf(text.slice(0, request.index + 1));
+  const { from, source = '' } = headerOf(text.slice(0, request.index), entry);
   const before = text.slice(from, request.index);
   if (!/\] $/.test(before) && /[a-z]{2} [a-z]{2}/i.test(before)) return null;
   const known = ['-', ...fields.values()];
-  const others = `${source} ${before} ${text.slice(request.index + all.length)}`
+  const others = `${plain(source)} ${before} ${text.slice(request.index + all.length)}`
     .match(/\[[^\]]*\]|"[^"]*"|\S+/g)
     ?.filter((word) => !known.includes(word.replace(/^(rt|request_time)=|"|:\d+$/g, '')))
     .filter((word) => !/^\[.*\d:\d\d:\d/.test(word));

@@ -2,15 +2,13 @@
 // trace below. The cause of a failure follows the message, or stands below it if it would be out of sight there. What
 // a row leaves out comes back if the query matched it.
 import type { Entry } from '../../api';
-import { levelOf } from '../../level';
 import { plural, seconds } from '../../units';
 import { plain, type Span, spans } from './ansi';
 import { attributesOf, type InStream } from './attributes';
 import { excerpt, type Piece, type Shown } from './excerpt';
 import { fold } from './fold';
-import { headerOf } from './header';
 import type { Find, Term } from './matches';
-import { causeOf, exceptionsOf, type Field, meaningOf, saidBy, showsAll } from './message';
+import { causeOf, exceptionsOf, type Field, headerOf, meaningOf, saidBy, showsAll } from './message';
 import { type Request, requestIn, requestInFields } from './request';
 
 export interface Layout {
@@ -137,7 +135,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   const { find, room } = layout;
   const said = saidBy(entry);
   const raw = spans(said ? said.message : entry.line);
-  const { from, source } = headerOf(raw.text, levelOf(entry));
+  const { from, source } = headerOf(raw.text, entry);
   const text = raw.text.slice(from).replace(/^\n+/, '');
   const start = raw.text.length - text.length;
   const message = (a: number, b: number): Piece[] => [
@@ -184,7 +182,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   const causePieces = cause ? [piece(' '), piece(cause.label, 'i'), piece(' '), piece(cause.text, 'cause')] : [];
   // Plain text already has its pairs.
   if (said?.rest.some(([name]) => name === cause?.name)) first.push(...causePieces);
-  if (source && !request) first.push(piece(` ${source}`, 'i'));
+  if (source && !request) first.push(piece(` ${plain(source)}`, 'i'));
   const ofFailure = said?.rest.filter(([name]) => thrownIn.includes(name) || name === cause?.name) ?? [];
   const partly = ofFailure.filter((field) => !isDrawn(entry, field, [...exceptions, cause?.text].join('\n')));
   const elsewhere = [...(served?.fields ?? []), ...ofFailure.filter((field) => !partly.includes(field))];
