@@ -37,6 +37,37 @@ func TestJobJustBeforeAChangeIsListedWithIt(t *testing.T) {
 	}
 }
 
+func TestEventIsTheLineOfItsTime(t *testing.T) {
+	for _, others := range [][]float64{{300}, {300, 2200}, {1650}} {
+		s := slowdown(t, 1800)
+		for i, at := range others {
+			s.put("ci", at, fmt.Sprintf("deployed shop v1.%d.0", i))
+		}
+		s.put("ci", 1790, "deployed shop v1.42.0")
+		var releases []string
+		for _, e := range s.rows()[0].Events {
+			if e.Service == "ci" {
+				releases = append(releases, fmt.Sprint((e.at-start.UnixNano())/1e9, " ", e.Value))
+			}
+		}
+		require.Equal(t, []string{"1790 deployed shop v1.42.0"}, releases, others)
+	}
+}
+
+func TestProcessIDIsNoChange(t *testing.T) {
+	s := newScene(t)
+	for i, format := range []string{
+		"postfix/smtpd[%d]: connect from unknown", "NOTICE: child %d started", "start worker process %d",
+		`{"pid":%d,"msg":"served"}`, "process=%d msg=served", "worker_pid=%d msg=served",
+	} {
+		for at := 0.0; at < 2*half; at += 8 {
+			s.put(fmt.Sprint("forks", i), at, fmt.Sprintf(format, pick(at < half, 1000, 30000)+s.rnd.IntN(900)))
+			s.put(fmt.Sprint("restarts", i), at, fmt.Sprintf(format, pick(at < 1.5*half, 812, 31877)))
+		}
+	}
+	require.Empty(t, s.rows())
+}
+
 func TestLinesThatDifferInAnIDAreNotRare(t *testing.T) {
 	s := slowdown(t, 1800)
 	for i := range 12 {

@@ -37,6 +37,14 @@ type example struct {
 	last    int32
 	message string
 	text    string
+	// few has each of these lines while they are rare enough to be events. Their numbers may be those of releases.
+	few []occurrence
+}
+
+// occurrence is the index of a line with its own message.
+type occurrence struct {
+	line    int32
+	message string
 }
 
 // hashWords hashes a message without its words that have a digit.
@@ -66,14 +74,23 @@ func (t *table) addExample(p *pattern, e *entry, message string) {
 	message = truncate.Prefix(message, maxText)
 	hash := hashWords(message)
 	if i := slices.IndexFunc(p.examples, func(x example) bool { return x.hash == hash }); i >= 0 {
-		p.examples[i].lines++
-		p.examples[i].last = index
+		x := &p.examples[i]
+		x.lines++
+		x.last = index
+		if x.few != nil && x.lines < minLines {
+			x.few = append(x.few, occurrence{index, strings.Clone(message)})
+		} else {
+			x.few = nil
+		}
 		return
 	}
 	if p.common = len(p.examples) == maxExamples || t.examples >= maxAllExamples && !wrong; p.common {
 		return
 	}
 	x := example{hash: hash, lines: 1, last: index, message: strings.Clone(message)}
+	if !isError(p.level) {
+		x.few = []occurrence{{index, x.message}}
+	}
 	if wrong && t.examples < 2*maxAllExamples {
 		cause := strings.TrimSpace(e.failure.Detail.Text + "\n" + e.failure.Message.Text)
 		x.text = truncate.Prefix(cause, maxText) + "\n" + truncate.Prefix(e.Line, maxErrorText)
@@ -93,24 +110,30 @@ type Event struct {
 	at int64
 	// row is the row that has the same line, or nil.
 	row *Row
+	// example is shared by the events that differ in numbers alone. It is nil for the value of a field.
+	example *example
 }
 
 // eventsOf returns the events of a service whose times are wanted.
 func (t *table) eventsOf(s *suspect, wanted func(at int64) bool) (out []Event) {
-	add := func(at int64, value, query string, row *Row) {
-		out = append(out, Event{s.name, value, strconv.FormatInt(at, 10), query, at, row})
+	add := func(at int64, value, query string, row *Row, x *example) {
+		out = append(out, Event{s.name, value, strconv.FormatInt(at, 10), query, at, row, x})
 	}
 	rows := map[*pattern]*Row{}
 	for _, r := range s.rows {
 		if rows[r.pattern] = r; r.notice && r.Kind == kindValue {
-			add(r.since, r.Name+"="+r.Value, r.LogQL, r)
+			add(r.since, r.Name+"="+r.Value, r.LogQL, r, nil)
 		}
 	}
 	for _, p := range s.patterns {
-		for _, x := range p.examples {
-			rare := !p.common && !isError(p.level) && x.lines < minLines && t.lines[x.last].weight == 1
-			if rare && wanted(t.lines[x.last].at) && (notices.MatchString(x.message) || events.MatchString(x.message)) {
-				add(t.lines[x.last].at, x.message, t.selected(s.service)+" |= "+strconv.Quote(x.message), rows[p])
+		for i := range p.examples {
+			x := &p.examples[i]
+			for _, o := range x.few {
+				l := &t.lines[o.line]
+				rare := !p.common && l.weight == 1
+				if rare && wanted(l.at) && (notices.MatchString(o.message) || events.MatchString(o.message)) {
+					add(l.at, o.message, t.selected(s.service)+" |= "+strconv.Quote(o.message), rows[p], x)
+				}
 			}
 		}
 	}
@@ -138,7 +161,9 @@ func (t *table) listEvents(suspects []*suspect) {
 			if !precedes(e.at, r) || e.row == r {
 				return false
 			}
-			if len(r.Events) < maxEvents {
+			// Of several releases, or runs of a job, only the nearest is listed.
+			isAlike := func(nearer Event) bool { return e.example != nil && nearer.example == e.example }
+			if len(r.Events) < maxEvents && !slices.ContainsFunc(r.Events, isAlike) {
 				if r.Events = append(r.Events, e); e.row != nil {
 					e.row.listed = true
 				}

@@ -128,7 +128,7 @@ func (r *Row) measuresTheSame(o *Row) bool {
 // fieldRow returns a row for a field that measures something and whose distribution changed, or nil.
 func (t *table) fieldRow(s *service, f *field) *Row {
 	enumeration := f.unit == "" && len(f.values) <= fewValues && f.part() != logline.Duration
-	if !f.isNumeric() || isIdentifier(f.name) || f.stage == headerStage || enumeration {
+	if !f.isNumeric() || isIdentifier(f.name) || f.isProcessID() || f.stage == headerStage || enumeration {
 		return nil
 	}
 	r := t.compareNumbers(s, f.samples, fieldFactor, false, f.isTime())

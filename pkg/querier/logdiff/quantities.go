@@ -48,7 +48,8 @@ func (p *pattern) addQuantities(e *entry, message string, index int32) {
 		local := localUnitAt(message[at:])
 		value, unit, spaced, ok := readQuantity(message[start:at]+local.symbol, message[at:])
 		anchor, name := anchorOf(message[:start])
-		if !ok || unit == "" && !isCount(name, value, at) || strings.HasSuffix(anchor, "=") && e.has(name) {
+		isTag := strings.HasSuffix(anchor, name+"[") // Syslog writes a process as sshd[812].
+		if !ok || unit == "" && (isTag || !isCount(name, value, at)) || strings.HasSuffix(anchor, "=") && e.has(name) {
 			continue
 		}
 		found++
@@ -134,13 +135,25 @@ func anchorOf(before string) (anchor, name string) {
 // isCount reports whether a number without a unit may measure something, by its name, its size and its offset in the
 // message. Numbers far into a message belong to printed objects.
 func isCount(name string, value float64, offset int) bool {
-	return name != "" && !isIdentifier(name) && value < 1e9 && offset < maxText/2
+	return name != "" && !isIdentifier(name) && !namesProcess(name) && value < 1e9 && offset < maxText/2
 }
 
 // isIdentifier reports whether a name says that its number names something, and measures nothing.
 func isIdentifier(name string) bool {
 	name = strings.ToLower(name)
 	return strings.HasSuffix(name, "id") || strings.HasSuffix(name, "port") || isCode(name)
+}
+
+// namesProcess reports whether a name says that its number is the ID of a process or a thread. The system chooses these
+// IDs, so it is no news that they change.
+func namesProcess(name string) bool {
+	name = strings.ToLower(name)
+	switch name {
+	case "process", "thread", "child", "process_id", "thread_id":
+		return true
+	}
+	last := name[strings.LastIndexByte(name, '_')+1:]
+	return slices.Contains([]string{"pid", "ppid", "procid", "processid", "threadid"}, last)
 }
 
 // isCode reports whether a name says that its numbers are categories.

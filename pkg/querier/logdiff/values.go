@@ -21,7 +21,7 @@ func (t *table) valueRows(s *service) []*Row {
 	var fields [][]*Row
 	for _, f := range s.order {
 		measured := f.isNumeric() && !isCode(f.name) && (len(f.values) > categories || t.fieldRow(s, f) != nil)
-		if f.many || measured {
+		if f.many || measured || f.isProcessID() {
 			continue
 		}
 		if list := t.changedValues(s, f); len(list) > 0 {
@@ -48,6 +48,8 @@ func (t *table) valueRows(s *service) []*Row {
 	}
 	return out
 }
+
+func (f *field) isProcessID() bool { return f.isNumeric() && f.unit == "" && namesProcess(f.name) }
 
 // compareValues orders the rows of values: errors, new values, rises, and then by evidence.
 func compareValues(a, b *Row) int {
