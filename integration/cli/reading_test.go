@@ -84,7 +84,7 @@ func TestEmptyRangeLeadsToTheLines(t *testing.T) {
 	followNote("shop", "instant-query", `count_over_time({app="shop"}[1m])`)
 	sh.until("newest line 2009-03-04", "tail", "refused")
 
-	require.Contains(t, sh.run("labels", "none").stderr, "nor at any other time")
+	require.Contains(t, sh.run("labels", "none").stderr, "no lines match, in this or any other time range")
 	require.Empty(t, sh.run("labels", "-q", "none").stderr)
 	require.Empty(t, sh.run("query", `rate({app="mail"}[1m]) > 9`).stderr, "the range has lines")
 	require.Contains(t, sh.run("series", "-q", "app:mail", "full").stderr, "cannot filter by full")

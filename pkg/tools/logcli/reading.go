@@ -89,6 +89,7 @@ func (r *reading) writeNotes(ctx context.Context, io *cli.IO, cl *client.Client)
 	if r.quiet || ctx.Err() != nil || !r.subject.inStore {
 		return
 	}
+	r.noteZoneOfRange(io, time.Now())
 	located := r.empty && r.noteEmpty(ctx, io, cl)
 	r.noteArgument(ctx, io, cl, located)
 }

@@ -56,7 +56,7 @@ func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) 
 	if err != nil {
 		parts = append(parts, "cannot check for lines outside the time range: "+err.Error())
 	} else if len(parts) == 1 {
-		parts[0] += ", nor at any other time"
+		parts[0] = "no lines match, in this or any other time range"
 	}
 	io.Notef("%s", strings.Join(parts, "; "))
 	return nearest.Before.Line != 0 || nearest.After.Line != 0

@@ -91,11 +91,16 @@ func inParts(whole client.TimeRange, unit time.Duration, direction string, ask f
 
 // parseTime reads a time in the forms of logcli, or else in those of the web page. end says that the time ends a range.
 func parseTime(text string, now time.Time, end bool) (time.Time, error) {
+	return parseTimeIn(time.Local, text, now, end)
+}
+
+// parseTimeIn is parseTime with another zone for the times that name none.
+func parseTimeIn(zone *time.Location, text string, now time.Time, end bool) (time.Time, error) {
 	if text == "now" {
 		return now, nil
 	}
 	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999999", "2006-01-02 15:04:05.999999999", "2006-01-02T15:04", "2006-01-02 15:04", time.DateOnly} {
-		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+		if t, err := time.ParseInLocation(layout, text, zone); err == nil {
 			return t, nil
 		}
 	}
@@ -111,7 +116,7 @@ func parseTime(text string, now time.Time, end bool) (time.Time, error) {
 	if d, err := blocks.ParseDuration(strings.TrimPrefix(text, "now-")); err == nil && d >= 0 {
 		return now.Add(-d), nil
 	}
-	if t, ok := timetext.Parse(text, now.Local(), end); ok {
+	if t, ok := timetext.Parse(text, now.In(zone), end); ok {
 		return t, nil
 	}
 	const examples = "2h (ago), yesterday, 14:00, now-1d/d, 2026-01-31, 2026-01-31T12:00:00Z or 1769860800"
