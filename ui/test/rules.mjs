@@ -79,6 +79,8 @@ test('the default summary of an earlier release follows the threshold, and any o
     'A: expected at most 200 ms over 5m, found {{ printf "%.1f" $value }} ms',
     'A in {{ $labels.app }}: expected no lines in 5m, found {{ $value }}',
     'A: no lines in 5m',
+    'A: expected anything but 0 lines in 5m, found {{ $value }}',
+    'A: expected less than 2s over 5m, found {{ printf "%.1f" $value }} µs',
   ]) {
     assert.equal(kept(summary), undefined);
     assert.equal(kept(`${summary}. Call Ann`), `${summary}. Call Ann`);

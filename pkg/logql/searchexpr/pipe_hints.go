@@ -1,6 +1,7 @@
 package searchexpr
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -62,8 +63,10 @@ var (
 		"values list uniq_values mode", pipeForms["top"],
 		"mean average", "use avg, as in avg(duration)",
 		"p perc exactperc upperperc percentile pct", "write p95(duration), or p99.9(duration)",
-		"earliest earliest_time first", "write first_seen()",
-		"latest latest_time last", "write last_seen()",
+		"earliest earliest_time first", "first_seen() gives the time of the oldest line; "+
+			"for its values, write | sort _time | limit 1",
+		"latest latest_time last", "last_seen() gives the time of the newest line; "+
+			"for its values, write | sort _time desc | limit 1",
 		"c rate count_if countif count_empty", "write count(), or count() if (level>=error)",
 		"row_max row_min row_any", "write something like | sort duration desc | limit 1",
 		"histogram", pipeForms["histogram"],
@@ -132,7 +135,20 @@ func pipeHint(name string) string {
 		"for alternatives write OR, and put text with a | in double quotes"
 }
 
-func functionHint(name string) string {
+// onlyArgument matches the parentheses of a function with one field.
+var onlyArgument = regexp.MustCompile(`^\s*\(\s*([\w.]+)\s*\)`)
+
+// functionHint is the hint for an unknown function. rest is the text behind its name.
+func functionHint(name, rest string) string {
+	if m := onlyArgument.FindStringSubmatch(rest); m != nil && m[1] != TimeName {
+		const hint = "for the %s value, write | sort %s | limit 1 | fields %s; %s() gives its time"
+		switch name {
+		case "earliest", "first":
+			return fmt.Sprintf(hint, "oldest", TimeName, m[1], FirstSeen)
+		case "latest", "last":
+			return fmt.Sprintf(hint, "newest", TimeName+" desc", m[1], LastSeen)
+		}
+	}
 	if hint := foreignFunctions[strings.TrimRight(name, "0123456789.")]; hint != "" {
 		return hint
 	}

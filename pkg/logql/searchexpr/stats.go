@@ -139,7 +139,7 @@ func (p *parser) column() Column {
 		c.Field = p.fieldName(hint)
 		p.expect(")", hint)
 	default:
-		p.fail(from, unknown("function", word), functionHint(c.Func))
+		p.fail(from, unknown("function", word), functionHint(c.Func, p.rest()))
 	}
 	if c.Func != Share && p.take("if") {
 		c.If = p.condition(`"if" takes a condition, as in count() if (level>=error)`)

@@ -187,6 +187,13 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 	case t.Kind == searchexpr.Level || test.ComparesLevels():
 		values := a.nameValues(test, a.sample(t.Typed, sampleLines, others...))
 		return "It is read as a level. HTTP 5xx responses count as errors if their format is recognized." + values
+	case t.Typed == "status" && isText(test) && spellsLevel(test.Text):
+		level := "level:" + a.text(test.Span)
+		if works(level) {
+			a.suggest(t.NameSpan, "level")
+		}
+		return "It is read as the field status. For the level of a line, write " + level + "." +
+			someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
 	case !works(name + ":*"):
 		return a.explainName(t, works)
 	case test.Bounds != nil:
@@ -213,6 +220,13 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 		values = a.sample(t.Typed, sampleLines, append(others, name+":*")...)
 	}
 	return reading + a.nameValues(test, values)
+}
+
+// spellsLevel reports whether a word is a usual name of a level, which Datadog calls the status. The rarer names,
+// such as success, are more likely values of a real status.
+func spellsLevel(word string) bool {
+	level := logline.LevelOfName([]byte(word))
+	return level != logline.NoLevel && strings.HasPrefix(strings.ToLower(word), level.String()[:3])
 }
 
 // explainName is explainTerm for a name that no line has.

@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"logstore/pkg/logql/engine"
@@ -87,6 +88,17 @@ var unitTexts = map[string][2]string{
 	unitRate:       {"per second"},
 }
 
+// exponents turn the other units of time into seconds. Templates cannot divide, but humanizeDuration reads a text.
+var exponents = map[string]string{"milliseconds": "e-3", "microseconds": "e-6", "nanoseconds": "e-9"}
+
+// mayFireForNaN reports whether NaN can pass one of some comparisons.
+func mayFireForNaN(comparisons []syntax.SampleExpr) bool {
+	return slices.ContainsFunc(comparisons, func(comparison syntax.SampleExpr) bool {
+		_, op, _ := conditionOf(comparison)
+		return op == "" || op == "!="
+	})
+}
+
 // words returns the name of the unit, the template for a value, the window and the threshold.
 func (m *Meaning) words() (unit, value, window, limit string) {
 	unit, value = unitTexts[m.Unit][0], cmp.Or(unitTexts[m.Unit][1], `{{ printf "%.7g" $value }}`)
@@ -131,6 +143,11 @@ func expectedOf(comparisons []syntax.SampleExpr) string {
 func (m *Meaning) putInWords(alternatives []syntax.SampleExpr) {
 	unit, value, window, limit := m.words()
 	m.Quantity = strings.TrimSpace(unit + window)
+	// With an exponent, NaN would make the template fail.
+	isNumber := m.Op != "!=" && (m.Op != "" || !mayFireForNaN(alternatives))
+	if exponent := exponents[m.Unit]; exponent != "" && isNumber {
+		value = `{{ printf "%f` + exponent + `" $value | humanizeDuration }}`
+	}
 	finding := "the value is " + value
 	switch {
 	case m.Form.When == whenNone:
@@ -142,6 +159,9 @@ func (m *Meaning) putInWords(alternatives []syntax.SampleExpr) {
 		m.Condition = relations[m.Op][0] + " " + limit + window
 		expected := strings.Replace(relations[m.Op][1]+" "+limit, "at most 0 lines", "no lines", 1)
 		finding = "expected " + expected + window + ", found " + value
+		if isNone := m.Op == "==" && m.Limit == 0; isNone && m.ComparesCount && m.Unit == "" {
+			finding = "no lines" + window
+		}
 	case m.Form.When == WhenWhere:
 		m.Condition = "any row" + window
 		if expected := expectedOf(alternatives); expected != "" {

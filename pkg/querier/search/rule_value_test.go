@@ -2,9 +2,12 @@ package search
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 
+	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/template"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -41,6 +44,23 @@ func TestAlertHasTheValueThatMadeItFire(t *testing.T) {
 			assert.Contains(t, m.Summary, ": expected "+want[1], m.Expr)
 		}
 	}
+}
+
+func TestSummaryReadsProperly(t *testing.T) {
+	f := func(expr string, value float64, want string) {
+		t.Helper()
+		data := template.AlertTemplateData(nil, nil, "", promql.Sample{F: value})
+		text := "{{ $value := .Value }}" + meaningOf(t, expr).Summary
+		got, err := template.NewTemplateExpander(t.Context(), text, "", data, 0, nil, nil, nil).Expand()
+		require.NoError(t, err)
+		assert.Equal(t, ": "+want, got)
+	}
+	longest := func(field string) string { return `max_over_time({a="b"} | unwrap ` + field + ` [5m]) by ()` }
+	f(longest("took_us")+" > 2000000", 2010857.6, "expected at most 2s over 5m, found 2.011s")
+	f(longest("took_ms")+" > 200", 250, "expected at most 200ms over 5m, found 250ms")
+	f(longest("took_ns")+" > 1000000", 3e10, "expected at most 1ms over 5m, found 30s")
+	f(longest("took_ms")+" != 200", math.NaN(), "expected exactly 200ms over 5m, found NaN ms")
+	f(`(sum(count_over_time({a="b"}[5m])) or vector(0)) == 0`, 0, "no lines in 5m")
 }
 
 func TestStoredRuleKeepsItsValue(t *testing.T) {
