@@ -9,7 +9,7 @@ const early: Plugin = { name: 'early', transformIndexHtml: { order: 'post', hand
 // Several parts of the page share these small modules. As files of their own they would hardly compress.
 const shared = [
   'links', 'servicelabels', 'alerts/status', 'usage/report', 'saved/(audit|copy|export|figure|rule|rulestore|testalert)', 'explore/services', 'search/pipes', 'explore/table/rowlines',
-  'explore/editor/previews', 'explore/charts/(title|figures)', 'explore/fields/(clicks|fieldpick)', 'explore/lines/(download|linepanel|values)',
+  'explore/editor/previews', 'operate/section', 'explore/charts/(bars|bytime|compare|figures|title)', 'explore/fields/(clicks|fieldpick)', 'explore/lines/(download|linepanel|values)',
   // These views are as small, although only one part has each.
   'explore/(empty|stats)', 'explore/editor/(help|correct)',
 ];

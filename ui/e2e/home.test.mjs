@@ -115,7 +115,7 @@ test('a new pattern has its exception, and the list unfolds in place', async () 
 test('saved metric queries are charts, and one that fails leaves the others', async () => {
   const panel = (name) => page.locator('.panels > li', { hasText: name });
   await panel('Mails').locator('canvas').waitFor();
-  assert.equal(await panel('Mails').locator('.legend').textContent(), 'Last30');
+  assert.match(await panel('Mails').locator('.legend').textContent(), /^Last30per /);
   await panel('Broken')
     .getByRole('status')
     .getByText(/parse error/)

@@ -169,6 +169,39 @@ test('p95 by route, as a table, as a chart, and on the first page', async () => 
   await page.locator('.panels .legend li', { hasText: /^\/pay[\d.]+ m?s$/ }).waitFor();
 });
 
+test('a chart by time has the cells of its table, also when it is saved or copied', async () => {
+  await begin('service:api level:error | stats count() by _time:10m');
+  await page.locator('.groups tbody tr').first().waitFor();
+  const cells = (await rows()).map((row) => Number(row.split(' ').at(-1)));
+  assert.equal(
+    cells.reduce((a, b) => a + b),
+    failed.length,
+  );
+  await button('Chart').click();
+  await page.getByRole('heading', { name: 'count() per 10 minutes' }).waitFor();
+  const figures = await page.locator('.values td').allTextContents();
+  assert.deepEqual([figures[1], figures[3]], ['0', `${Math.max(...cells)}`]);
+  await button('Panel').click();
+  await button('Copied').waitFor();
+  const [target] = JSON.parse(await page.evaluate(() => navigator.clipboard.readText())).targets;
+  assert.deepEqual([target.step, target.expr.includes('[10m]')], ['10m', true]);
+  await button('Save or share').click();
+  await input('Save this query as').fill('Failures');
+  await button('Save for the team').click();
+  await page.getByText('Saved for the team.').waitFor();
+  await open(page, `services?from=${from}&to=${to}`);
+  await page.locator('.panels > li', { hasText: 'Failures' }).getByText('per 10 minutes').waitFor();
+});
+
+test('a chart leads to its lines on a phone', async (t) => {
+  const size = page.viewportSize();
+  t.after(() => page.setViewportSize(size));
+  await page.setViewportSize({ width: 390, height: 844 });
+  await begin('service:api level:error | stats count() by customer', { tab: 'chart' });
+  await page.locator('.values').getByRole('button', { name: 'Lines' }).click();
+  await page.locator('.stacked .row').first().waitFor();
+});
+
 test('a percentile of a field and a split write a short search', async () => {
   await begin('service:proxy');
   await page.locator('.fh[title="duration"]').click();

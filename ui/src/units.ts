@@ -36,3 +36,9 @@ export function seconds(s: number): string {
   if (size >= 1 || s === 0) return `${digits(s, 3)} s`;
   return size >= 1e-3 ? `${digits(s * 1e3, 3)} ms` : `${digits(s * 1e6, 3)} µs`;
 }
+
+const unitMs: Record<string, number> = { ms: 1, s: 1e3, m: 60e3, h: 3600e3, d: 86400e3, w: 604800e3, y: 31536e6 };
+
+// durationMs reads a duration such as 1h30m.
+export const durationMs = (text = '') =>
+  [...text.matchAll(/([\d.]+)(ms|[smhdwy])/g)].reduce((sum, [, n, unit]) => sum + Number(n) * unitMs[unit], 0);

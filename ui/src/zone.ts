@@ -64,6 +64,21 @@ function offsetAt(ms: number): number {
   return offset;
 }
 
+// zoneOffsets describes the zone around a time range to the store, whose own data on zones may be older than the
+// browser's. pkg/querier/search/zone.go reads it. The first interval of a table may begin a year before the range.
+export function zoneOffsets(start: number, end: number): string {
+  const year = 367 * 86400e3, at = (quarter: number) => offsetAt(quarter * 900e3) / 1e3;
+  let quarter = Math.floor(Math.max(0, start - year) / 900e3);
+  const list = [at(quarter)], last = (Math.min(end, Date.now() + 9 * year) + 2 * 86400e3) / 900e3;
+  // Strides of five days find each change, and are then halved.
+  for (let stride = 512; quarter < last; ) {
+    if (at(quarter + stride) === list.at(-1)) quarter += stride;
+    else if (stride > 1) stride /= 2;
+    else { quarter++; list.push(quarter * 900, at(quarter)); stride = 512; }
+  }
+  return `offsets:${list}`;
+}
+
 // clock returns a date whose UTC fields are what the clocks of the zone show at an instant.
 export const clock = (ms: number) => new Date(ms + offsetAt(ms));
 

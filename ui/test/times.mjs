@@ -23,3 +23,30 @@ test('a much higher rise takes the mark from an earlier one', () => {
   assert.equal(rise(bars([30, 1], [50, 10], [40, 50])).onset, 80);
   assert.equal(rise(bars([30, 1], [50, 10], [40, 22])).onset, 30);
 });
+
+test('the store gets the offsets of the zone, and the seconds at which they change', async (t) => {
+  const { zoneOffsets } = await source('zone.ts');
+  const { TZ } = process.env;
+  t.after(() => (TZ ? Object.assign(process.env, { TZ }) : delete process.env.TZ));
+  process.env.TZ = 'Europe/Berlin';
+  const [spring, autumn] = [Date.UTC(2025, 2, 30, 1) / 1e3, Date.UTC(2025, 9, 26, 1) / 1e3];
+  assert.equal(zoneOffsets(now - 3600e3, now), `offsets:3600,${spring},7200,${autumn},3600`);
+  process.env.TZ = 'Asia/Kathmandu';
+  assert.equal(zoneOffsets(now, now), 'offsets:20700');
+});
+
+test('a chart of counts or sums names its interval', async () => {
+  const { intervalText } = await source('explore/charts/title.ts');
+  const lines = 'sum(count_over_time({a="/"}[1h]))';
+  for (const [query, want] of [
+    [lines, 'per hour'],
+    ['sum_over_time({a="b"} | unwrap n [15s]) / 1000', 'per 15 seconds'],
+    ['bytes_over_time({a="b"}[100ms])', 'per 100 ms'],
+    [`${lines} / ${lines}`, ''],
+    ['bytes_rate({a="b"}[1h])', ''],
+    ['max_over_time({a="b"} | unwrap n [1h])', ''],
+    ['vector(1)', ''],
+  ]) {
+    assert.equal(intervalText(query), want, query);
+  }
+});

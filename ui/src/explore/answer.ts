@@ -13,6 +13,7 @@ import type { Visit } from '../visit';
 import type { Asked } from './asked';
 import { allLevels } from './fields/levels';
 import { loadBars } from './charts/bars';
+import { intervalOf, loadByTime, windowIn } from './charts/bytime';
 import { identityOf, linesAround, spanOf, type Load } from './lines/pages';
 import type { Counts, Shown } from './shown';
 import { loadTrace } from './trace/query';
@@ -124,7 +125,11 @@ async function loadPiped(search: Search, asked: Times & { direction: string }, t
 }
 
 async function loadColumn(search: Search, column: Figure, times: Times, tags: string, signal: AbortSignal) {
-  const start = Math.round(times.start), end = Math.round(untilNow(times).end), step = niceStep(end - start, 240);
+  const start = Math.round(times.start), end = Math.round(untilNow(times).end), interval = intervalOf(search, { start, end }), step = interval || niceStep(end - start, 240);
+  if (interval) {
+    const query = withWindow(column.logql, windowIn(search.pipes!.groups));
+    return { asked: query, query, answer: await loadByTime(search, column, { start, end }, signal, tags), step, interval, left: false };
+  }
   const [found, warnings] = await loadChart(search, column, times, signal, async (logql) => {
     const query = withWindow(logql, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
     return { asked: withWindow(logql, '$__step'), query, answer: await queryRange({ query, start, end, step: `${step / 1e3}` }, tags, signal) };

@@ -26,6 +26,8 @@ export interface Shown {
   // table is the result of a search with pipes, unless the answer is the chart of its column.
   table?: Table;
   column?: Figure;
+  // interval is set, and equal to step, if the series have the cells of a table that is grouped by time.
+  interval?: number;
   // meaning describes the series of the answer, and rule the alert whose link has led to them.
   meaning?: Meaning;
   rule?: Meaning;

@@ -1,5 +1,6 @@
 // A query as others want it: a panel of Grafana, a command, the rule of an alert.
 import { type Column, tenant } from '../api';
+import { windowIn } from '../explore/charts/bytime';
 import { unitNamed, type Unit } from '../explore/charts/measure';
 import { titleOf } from '../explore/charts/title';
 import { rfc3339 } from '../instants';
@@ -11,14 +12,15 @@ import { exactRange, type Range } from '../time';
 export const units: Record<Unit, string> = { '': 'short', s: 's', ms: 'ms', us: 'µs', ns: 'ns', B: 'decbytes', '/s': 'cps', 'B/s': 'Bps', ratio: 'percentunit', '%': 'percent', timestamp: 'none' };
 
 // grafanaPanel is the JSON of a panel, with all that the schema of panels demands. Without the name of a data source, Grafana takes the
-// first of the type Loki. The panel of a table has a query for each column.
+// first of the type Loki. The panel of a table has a query for each column, and the table's interval if it is grouped by time.
 export function grafanaPanel(query: string, title: string, columns: Column[] = [], unit = ''): string {
   const figures = columns.filter((c) => c.logql), datasource = { type: 'loki' }, metric = figures.length > 0 || isMetric(query);
-  const target = (refId: string, expr: string) => ({ refId, datasource, expr, queryType: 'range', editorMode: 'code' });
+  const step = windowIn(columns) || undefined;
+  const target = (refId: string, expr: string) => ({ refId, datasource, expr, step, queryType: 'range', editorMode: 'code' });
   const legend = ({ name }: Column) => [name, ...columns.flatMap(({ label }) => (label ? `{{${label}}}` : []))].join(' ');
   return JSON.stringify({
     title: title || (metric ? titleOf(query) : '') || 'Logs', type: metric ? 'timeseries' : 'logs', datasource, gridPos: { x: 0, y: 0, w: 24, h: metric ? 8 : 12 },
-    targets: figures.length ? figures.map((c) => ({ ...target(c.name, withWindow(c.logql!, '$__auto')), legendFormat: legend(c) })) : [target('A', query.replaceAll('$__step', '$__auto'))],
+    targets: figures.length ? figures.map((c) => ({ ...target(c.name, withWindow(c.logql!, step ?? '$__auto')), legendFormat: legend(c) })) : [target('A', query.replaceAll('$__step', '$__auto'))],
     fieldConfig: { defaults: metric ? { unit: units[unitNamed(unit)] } : {}, overrides: figures.map((c) => ({ matcher: { id: 'byFrameRefID', options: c.name }, properties: [{ id: 'unit', value: units[unitNamed(c.unit)] }] })) },
     options: metric
       ? { legend: { showLegend: true, displayMode: 'table', placement: 'bottom', calcs: ['max', 'lastNotNull'] }, tooltip: { mode: 'multi', sort: 'desc' } }

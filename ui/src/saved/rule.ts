@@ -1,5 +1,6 @@
 // A rule as its form shows it: its stored form, and the times in which it would have fired.
 import { unitNamed } from '../explore/charts/measure';
+import { durationMs } from '../units';
 import { threshold as highThreshold } from './export';
 import type { Condition, Meaning } from './meaning';
 import { ruleName, type StoredRule } from './rulestore';
@@ -26,7 +27,7 @@ const newestLines = '{{ range lines 3 }}{{ . }}\n{{ end }}';
 
 // formerSummary matches the defaults of earlier releases, with @ for each template. They follow the threshold, too.
 const formerSummary =
-  /^( in( @)+)?: ((expected (at most|at least|no lines) [^,]*, found |the value is )?@( %| .s|B|B\/s|, (above|below) \S+)?|no lines( in \w+)?|last logged @ ago)$/;
+  /^( in( @)+)?: ((expected (\S+ \S+ )?(at most|at least|no lines|(less|more) than|anything but) [^,]*, found |the value is )?@( %| .s|B|B\/s|, (above|below) \S+)?|no lines( in \w+)?|last logged @ ago)$/;
 
 // fromStored returns what the form shows of a stored rule, whose default summary would end in usual.
 export function fromStored(stored: StoredRule, usual?: string): Details {
@@ -72,11 +73,7 @@ function yaml(value: object, indent: string): string {
 export const ruleYAML = (group: string, rule: StoredRule) =>
   `name: ${JSON.stringify(group)}\nrules:\n  - ${yaml(rule, '    ').trimStart()}`;
 
-const unitMs: Record<string, number> = { ms: 1, s: 1e3, m: 60e3, h: 3600e3, d: 86400e3, w: 604800e3, y: 31536e6 };
-
-// durationMs reads a duration such as 1h30m.
-export const durationMs = (text = '') =>
-  [...text.matchAll(/([\d.]+)(ms|[smhdwy])/g)].reduce((sum, [, n, unit]) => sum + Number(n) * unitMs[unit], 0);
+export { durationMs };
 
 // holds tells whether a value meets the condition of a rule.
 export const holds = (value: number, { op, limit }: Meaning) =>

@@ -20,6 +20,8 @@ export function labelsOf(series: Series[], groups: string[] = []): string[] {
 // seriesName has the values in which a series differs from the others.
 export const seriesName = (m: Labels, names: string[]) => names.map((n) => m[n] || emptyGroup).join(', ') || 'all';
 
+export const keyOf = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
+
 const colors = 8; // of series in the style sheet
 
 // colorOf names the colours of series: those that levels have elsewhere, if each has one of its own.
@@ -57,9 +59,8 @@ export function Chart({ series, was, only, unit, start, end, onZoom, limit }: Pr
   const shown = useMemo(() => series.slice(0, maxLines), [series]);
   const names = useMemo(() => labelsOf(series), [series]), color = useMemo(() => colorOf(series), [series]);
   const before = useMemo(() => {
-    const key = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
-    const all = new Map((was ?? []).map((s) => [key(s), s]));
-    return shown.map((s, i) => [all.get(key(s)), i] as const).filter((x): x is readonly [Series, number] => !!x[0]);
+    const all = new Map((was ?? []).map((s) => [keyOf(s), s]));
+    return shown.map((s, i) => [all.get(keyOf(s)), i] as const).filter((x): x is readonly [Series, number] => !!x[0]);
   }, [shown, was]);
   const data = useMemo(() => columns([...shown, ...before.map(([s]) => s)]), [shown, before]);
   const [at, setAt] = useState<{ i: number; left: number } | null>(null);
@@ -72,7 +73,7 @@ export function Chart({ series, was, only, unit, start, end, onZoom, limit }: Pr
       width: host.current!.clientWidth, height, padding: [8, 28, 0, 0], legend: { show: false },
       cursor: { drag: { x: true, y: false, setScale: false }, y: false, points: { size: 6 } },
       axes: axes(unit), tzDate: dateIn(zone),
-      scales: { x: { range: [start / 1e3, untilNow({ start, end }).end / 1e3] }, y: { range: (_u, min, max) => uPlot.rangeNum(Math.min(0, min ?? 0), Math.max(max, limit ?? max) || 1, { min: { pad: 0, soft: 0, mode: 2 }, max: { pad: 0.1 } }) as [number, number] } },
+      scales: { x: { range: [Math.min(start / 1e3, data[0][0] ?? Infinity), untilNow({ start, end }).end / 1e3] }, y: { range: (_u, min, max) => uPlot.rangeNum(Math.min(0, min ?? 0), Math.max(max, limit ?? max) || 1, { min: { pad: 0, soft: 0, mode: 2 }, max: { pad: 0.1 } }) as [number, number] } },
       series: [{}, ...shown.map((_s, i) => ({ stroke: css(color(i)), width: 1.75, show: visible(i), points: { show: single }, spanGaps: false })),
         ...before.map(([, i]) => ({ stroke: css(color(i)), width: 1.25, dash: [3, 3], show: visible(i), points: { show: false } }))],
       hooks: {

@@ -6,6 +6,7 @@ import { spanText } from '../../span';
 import type { Shown } from '../shown';
 import type { Asked } from '../asked';
 import { loadBars, type Bar } from './bars';
+import { loadByTime } from './bytime';
 import { allLevels } from '../fields/levels';
 
 const day = 86400e3;
@@ -21,10 +22,12 @@ export function useBefore(shown: Shown | null, versus: Asked['versus']): { bars:
   const tag = `${shown?.tag} ${shown?.query}`;
   useEffect(() => {
     if (!shown || !versus) { set(null); return; }
-    const stop = new AbortController(), { start, end, step, query } = shown, by = offsetOf(versus, start, end);
+    const stop = new AbortController(), { start, end, step, query, interval } = shown;
+    // The intervals of both times must lie on each other.
+    const by = Math.ceil(offsetOf(versus, start, end) / (interval ?? 1)) * (interval ?? 1), times = { start: start - by, end: end - by };
     const log = logPart(query);
     if (shown.answer.kind === 'series') {
-      queryRange({ query, start: start - by, end: end - by, step: `${step / 1e3}` }, 'Source=ui', stop.signal).then((a) => set({
+      (interval ? loadByTime(shown.search!, shown.column!, times, stop.signal) : queryRange({ query, ...times, step: `${step / 1e3}` }, 'Source=ui', stop.signal)).then((a) => set({
         tag, bars: null, series: a.series.map((s) => ({ ...s, values: s.values.map(([t, v]): [number, string] => [t + by / 1e3, v]) })),
       }), () => undefined);
     } else if (log) {

@@ -8,6 +8,7 @@ import { clock, instant, useZone } from '../../zone';
 import { levelName, linesOf, sum, totals, type Bar } from './bars';
 import { Menu } from '../menu';
 import { isBad, rise } from './rise';
+import { perText } from './title';
 import './histogram.css';
 
 const said = (counts: Bar['counts'], bars: Bar[]) => levels.filter((l) => counts[l]).map((l) => `${levelName(l, bars)} ${count(counts[l]!)}`).join(', ') || 'no lines';
@@ -106,7 +107,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
             {levelName(l, bars)}<span>{count(all[l] ?? 0)}</span>{then && <span class="then">was {count(then[l] ?? 0)}</span>}
           </button>
         ))}
-        <span class="tip">{tip}</span>
+        <span class="tip">{tip || `Lines ${perText(Math.round(Math.max(...bars.map((x) => x.end - x.start))))}`}</span>
         {compare}
       </div>
       <div class="plot" ref={plot} tabIndex={0} role="slider" aria-label="Bars of the histogram. Press Enter to zoom in." aria-orientation="horizontal" title="Drag to select a time range"

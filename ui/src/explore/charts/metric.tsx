@@ -12,14 +12,14 @@ import type { Asked } from '../asked';
 import { linesOfRow } from '../table/rowlines';
 import type { Shown } from '../shown';
 import type { Field } from '../fields/catalogue';
-import { Chart, colorOf, labelsOf, maxLines, seriesName } from './chart';
+import { Chart, colorOf, keyOf, labelsOf, maxLines, seriesName } from './chart';
 import { change } from './compare';
 import { csvCell } from '../lines/csv.mjs';
 import { save } from '../lines/download';
 import { unitNamed, written } from './measure';
 import { Pick } from '../pick';
 import { Controls } from './controls';
-import { titleOf } from './title';
+import { intervalText, titleOf } from './title';
 
 interface Row { i: number; name: string; min: number; mean: number; max: number; last: number; at: number; change: number; before: number | null }
 type By = 'name' | 'min' | 'mean' | 'max' | 'last' | 'change';
@@ -29,7 +29,6 @@ const maxRows = 2000;
 const heads: [By, string][] = [['min', 'Min'], ['mean', 'Average'], ['max', 'Max'], ['last', 'Last'], ['change', 'Change']];
 
 const meanOf = (s: Series) => { const all = s.values.map(([, v]) => Number(v)).filter(Number.isFinite); return all.reduce((a, b) => a + b, 0) / (all.length || 1); };
-const keyOf = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
 
 function rowsOf(series: Series[], was: Series[] | null, names: string[]): Row[] {
   const before = new Map((was ?? []).map((s) => [keyOf(s), meanOf(s)]));
@@ -51,21 +50,25 @@ const csv = (series: Series[]) => {
   return [['time', ...names.map(csvCell), 'value'].join(','), ...series.flatMap((s) => s.values.map(([t, v]) => [new Date(t * 1e3).toISOString(), ...names.map((n) => csvCell(s.metric[n] ?? '')), v].join(',')))].join('\n') + '\n';
 };
 
-// filled puts zeros where series have no value, from the first to the last step.
-export function filled(all: Series[], start: number, end: number, step: number): Series[] {
-  const one = all[0]?.values[0]?.[0], times: number[] = [];
-  if (one === undefined || !(step > 0)) return all;
-  for (let t = one - Math.floor((one - start / 1e3) / (step / 1e3)) * (step / 1e3); t <= Math.min(end, Date.now()) / 1e3; t += step / 1e3) times.push(Math.round(t * 1e3) / 1e3);
-  return all.map((s) => { const there = new Map(s.values); return { ...s, values: times.map((t): [number, string] => [t, there.get(t) ?? '0']) }; });
+// filled puts zeros where series have no value, from the first to the last step. Where the clocks change, the days of a
+// table are an hour off these steps. A table has no interval that begins at the end.
+export function filled(all: Series[], start: number, end: number, step: number, ofTable?: number): Series[] {
+  const one = all[0]?.values[0]?.[0] * 1e3, times = new Map<number, number>();
+  if (!(one && step > 0)) return all;
+  const last = Math.min(end, Date.now()) - (ofTable ? step / 12 : 0);
+  for (let i = Math.ceil((start - one) / step); one + i * step <= last; i++) times.set(i, Math.round(one + i * step) / 1e3);
+  if (ofTable) for (const s of all) for (const [t] of s.values) times.set(Math.round((t * 1e3 - one) / step), t);
+  const sorted = [...times.values()].sort((a, b) => a - b);
+  return all.map((s) => { const there = new Map(s.values); return { ...s, values: sorted.map((t): [number, string] => [t, there.get(t) ?? '0']) }; });
 }
 
 interface Props { shown: Shown; edited: Search | null; fields: Field[]; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string, change?: Partial<Asked>) => void }
 
 // Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
 export function Metric({ shown, edited, fields, was: other, compare, actions, panel, zoom, run }: Props) {
-  const { query, answer, start, end, step, search, column, meaning, rule } = shown, groups = seriesGroups(search?.pipes);
+  const { query, answer, start, end, step, interval, search, column, meaning, rule } = shown, groups = seriesGroups(search?.pipes);
   const [copied, setCopied] = useState('');
-  const [series, was] = useMemo(() => (meaning?.counts ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
+  const [series, was] = useMemo(() => (meaning?.counts ? [filled(answer.series, start, end, step, interval), other && filled(other, start, end, step, interval)] : [answer.series, other]), [answer.series, other]);
   const sort = sortOf<By>(['name', ...heads.map(([by]) => by)], 'max'), picked = param('series');
   const unit = unitNamed(meaning?.unit), names = useMemo(() => labelsOf(series, meaning?.groups), [series]), color = useMemo(() => colorOf(series), [series]);
   const rows = useMemo(() => {
@@ -90,7 +93,7 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
   const showLines = async (s: Series) => run(search ? await linesOfRow(search, groups.map((g) => s.metric[g.label!] ?? ''), shown) : linesOf(query, s), search ? { tab: 'lines' } : {});
   return (
     <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">
-      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}<Controls asked={shown.asked} search={edited} fields={fields} run={run} />{compare}
+      <header class="top"><h2>{title || 'Series'} <span class="quiet">{intervalText(query)}</span></h2><span class="grow" />{actions}<Controls asked={shown.asked} search={edited} fields={fields} run={run} />{compare}
         <button class="b quiet" title="Copy as a Grafana panel" onClick={() => panel().then((done) => { setCopied(done ? 'Copied' : 'Copy failed'); setTimeout(() => setCopied(''), 4000); })}><Icon name="layout-dashboard" /><span aria-live="polite">{copied || 'Panel'}</span></button>
         <Pick icon="download" label="Download" title="Download as CSV or JSON" pick={(form) => (form === 'csv' ? save('series.csv', 'text/csv', csv(series)) : save('series.json', 'application/json', JSON.stringify(series)))}><option value="csv">CSV</option><option value="json">JSON</option></Pick></header>
       {rule?.condition && (

@@ -1,6 +1,9 @@
 // What a metric query shows, in a few words. Where that is not plain, the query speaks for itself.
 import { hasCalls } from '../../functions';
+import { windowOf } from '../../logql';
 import { type RangeOpName, rangeOpsIn } from '../../rangeops';
+import { spanText } from '../../span';
+import { durationMs } from '../../units';
 
 const functions: Record<RangeOpName, string> = {
   count_over_time: 'Lines', rate: 'Lines per second', bytes_over_time: 'Bytes', bytes_rate: 'Bytes per second', avg_over_time: 'Average of', sum_over_time: 'Sum of', min_over_time: 'Minimum of', max_over_time: 'Maximum of',
@@ -10,8 +13,19 @@ const functions: Record<RangeOpName, string> = {
 const kinds: Record<string, string> = { error: 'Errors', warn: 'Warnings', critical: 'Critical errors' };
 const nth = (n: number) => `${n}${n % 10 === 1 && n % 100 !== 11 ? 'st' : n % 10 === 2 && n % 100 !== 12 ? 'nd' : n % 10 === 3 && n % 100 !== 13 ? 'rd' : 'th'}`;
 
+const withoutStrings = (query: string) => query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '""');
+
+export const perText = (ms: number) => `per ${ms < 1e3 ? `${ms} ms` : spanText(ms)}`;
+
+// intervalText names the time that the counts or sums of a query cover. It is empty for their ratio, and for other values.
+export function intervalText(query: string): string {
+  const text = withoutStrings(query), calls = rangeOpsIn(text), window = durationMs(windowOf(query));
+  const addsUp = calls.every((call) => /^(approx_count|count|bytes_over|sum)/.test(call));
+  return window && addsUp && !(calls[1] && text.includes('/')) ? perText(window) : '';
+}
+
 export function titleOf(query: string): string {
-  const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '""');
+  const text = withoutStrings(query);
   const calls = rangeOpsIn(text);
   if (calls.length !== 1 || hasCalls(query) || /[)\]]\s*(?:[-+*/%^]|[<>=!]=|[<>]|and\b|or\b|unless\b)/.test(text)) return '';
   const unwrap = /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(text)?.[1] ?? /approx_count_distinct\s*\(\s*(\w+)/.exec(text)?.[1] ?? '';

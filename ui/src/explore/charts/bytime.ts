@@ -1,0 +1,39 @@
+// The chart of a table that is grouped by time has the cells of that table. Range queries would differ from them in the
+// first and the last interval, and in days that begin at the user's midnight.
+import { type Column, type Figure, type Series, searchTable, type Times } from '../../api';
+import { seriesGroups, sortedBy, withStats } from '../../search/pipes';
+import type { Search } from '../../search/refine';
+import { durationMs } from '../../units';
+
+// windowIn returns the interval of a grouping by time, such as "1h", or '' if there is none.
+export const windowIn = (groups: (Column & { text?: string })[] = []) =>
+  groups.map((group) => /^_time:(\w+)/.exec(group.text ?? '')?.[1]).join('');
+
+// mostIntervals is the limit of the store. A longer range is drawn as if the search had no grouping by time.
+const mostIntervals = 11_000;
+
+// intervalOf returns the milliseconds that a point of a search's chart stands for, or 0 if the chart is to choose them.
+export function intervalOf(search: Search | null, { start, end }: Times): number {
+  const interval = durationMs(windowIn(search?.pipes?.groups));
+  return end - start > mostIntervals * interval ? 0 : interval;
+}
+
+// loadByTime returns a series for each group of a table, with a point at the start of each interval.
+export async function loadByTime(search: Search, column: Figure, times: Times, signal: AbortSignal, tags?: string) {
+  const q = withStats(search, { figures: [column], steps: sortedBy([], column.name, true) });
+  const { columns, rows, cut, warnings } = await searchTable({ q }, times, signal, tags);
+  const groups = seriesGroups(search.pipes);
+  const time = columns.findIndex(({ unit }) => unit === 'time');
+  const found = new Map<string, Series>();
+  for (const row of rows) {
+    const at = Date.parse(row.splice(time, 1)[0] as string) / 1e3;
+    const value = row.pop();
+    const key = JSON.stringify(row);
+    const metric = Object.fromEntries(groups.map(({ label }, i) => [label, row[i]]).filter(([, text]) => text));
+    if (!found.has(key)) found.set(key, { metric, values: [] });
+    if (value !== null) found.get(key)!.values.push([at, `${value}`]);
+  }
+  const series = [...found.values()].filter(({ values }) => values.sort((a, b) => a[0] - b[0]).length);
+  if (cut) warnings.push(`The chart shows only the ${rows.length} highest values.`);
+  return { kind: 'series' as const, entries: [], series, stats: {}, warnings };
+}
