@@ -20,6 +20,10 @@ type patternItem struct {
 	Filter   string     `json:"filter,omitempty"`
 	Services []string   `json:"services,omitempty"`
 	Previous int64      `json:"previous_lines,omitempty"`
+	Query    string     `json:"query,omitempty"`
+	// Selection has the parts of Query, which the page adds to a search. A query with a subsearch is too long to repeat.
+	Selection *patterns.Selection `json:"selection,omitempty"`
+	Wildcards []patterns.Wildcard `json:"wildcards,omitempty"`
 }
 
 // patternRequest reads the parameters of a request for patterns.
@@ -27,6 +31,8 @@ func (a *API) patternRequest(r *http.Request) (req patterns.Request, err error) 
 	in := a.params(r)
 	req.Range.Start, req.Range.End = in.bounds(defaultSince)
 	req.Step, req.Compare = int64(in.step(req.Range.Start, req.Range.End)), r.Form.Get("compare") == "true"
+	req.Select = req.Compare || r.Form.Get("queries") == "true"
+	req.Wildcards = req.Compare
 	if in.err != nil {
 		return req, in.err
 	}
@@ -57,6 +63,15 @@ func (a *API) patterns(w http.ResponseWriter, r *http.Request) error {
 		items[i] = patternItem{Pattern: cmp.Or(p.Exact, p.Text), Level: p.Level, Bytes: p.Bytes(), Filter: p.Filter}
 		if req.Compare {
 			items[i].Message, items[i].Services, items[i].Previous = p.Message, p.Services, p.Previous
+			items[i].Selection = &p.Selection
+			items[i].Wildcards = p.Wildcards
+		}
+		if r.Form.Get("queries") == "true" {
+			own, err := p.Query(req.Query)
+			if err != nil {
+				return err
+			}
+			items[i].Query = own.String()
 		}
 		for _, s := range p.Samples {
 			items[i].Samples = append(items[i].Samples, [2]int64{s.T / 1e9, s.Count})

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"logstore/pkg/format/logline/meaning"
-	"logstore/pkg/logql/syntax"
 	"logstore/pkg/patterns/miner"
 )
 
@@ -85,13 +84,3 @@ func (m *Miner) eventPatterns() (out []Pattern) {
 
 // size returns the number of templates and events.
 func (m *Miner) size() int { return m.templates.Len() + len(m.events) }
-
-// Stages returns the stages that select the lines of the pattern.
-func (p *Pattern) Stages() []syntax.Stage {
-	if p.Filter != "" {
-		if query, err := syntax.ParseLog(`{a="b"} ` + p.Filter); err == nil {
-			return query.Stages
-		}
-	}
-	return []syntax.Stage{&syntax.LineFilter{Op: syntax.LinePattern, Alternatives: []syntax.LineMatch{{Text: p.Text}}}}
-}

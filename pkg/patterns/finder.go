@@ -24,6 +24,8 @@ const (
 	// services. The templates of errors may reach twice these numbers.
 	maxTemplates    = 2000
 	maxAllTemplates = 15_000
+	// maxLabelNames limits the names of labels that a request collects.
+	maxLabelNames = 10_000
 	// maxTime bounds the times of a request, so that no sum of two times overflows. It is in the year 2116.
 	maxTime = math.MaxInt64 / 2
 )
@@ -44,6 +46,9 @@ type Request struct {
 	Step  int64
 	// Compare also counts the lines of each pattern in the time range of the same length before Range.
 	Compare bool
+	// Select asks for the Selection of each pattern, and Wildcards for its Wildcards.
+	Select    bool
+	Wildcards bool
 	// LeastLength is a length that Range may have even if max_query_length is shorter.
 	LeastLength time.Duration
 }
@@ -99,6 +104,10 @@ func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 		found = m.saved.complete(found)
 	}
 
+	if err := m.describe(ctx, req, found); err != nil {
+		return Result{}, err
+	}
+
 	incomplete := m.source.Warnings()
 	if m.full {
 		incomplete = append(incomplete, "there are too many patterns: further lines are counted with a shortened "+
@@ -139,11 +148,55 @@ type mining struct {
 	// templates counts the templates of all services. full is set once a line lost its pattern for lack of room.
 	templates int
 	full      bool
+	// labelNames has the names of the labels and the metadata of the lines, if the request asks for wildcards.
+	labelNames map[string]bool
+	// movedService is set if the service of a line is not the label of its stream.
+	movedService bool
+}
+
+// describe adds to the patterns what the request asks for beside their counts.
+func (m *mining) describe(ctx context.Context, req Request, found []Pattern) error {
+	if req.Wildcards {
+		templates := NewMiner(m.cfg).templates
+		for i := 0; i < len(found) && ctx.Err() == nil; i++ {
+			found[i].Wildcards = wildcardsOf(&found[i], templates, m.labelNames)
+		}
+	}
+	if req.Select {
+		return selectAll(ctx, found, !m.movedService)
+	}
+	return ctx.Err()
+}
+
+// observeLabels notes what selections and wildcards must know about the labels of a line.
+func (m *mining) observeLabels(l *sample.Line) {
+	m.movedService = m.movedService || l.Service != l.Stream.Get(serviceName)
+	if m.labelNames == nil || len(m.labelNames) >= maxLabelNames {
+		return
+	}
+	for _, set := range []labels.Labels{l.Stream, l.Metadata, l.Parsed} {
+		set.Range(func(one labels.Label) {
+			if !m.labelNames[one.Name] {
+				m.labelNames[strings.Clone(one.Name)] = true
+			}
+		})
+	}
 }
 
 // find reads the lines of a request, or a sample of them, and mines them by service.
 func (m *mining) find(ctx context.Context, req Request) ([]Pattern, error) {
-	if err := m.read(ctx, req.Query, req.Range, "lines", m.add); err != nil {
+	exampleRoom := 0
+	if req.Select || req.Wildcards {
+		exampleRoom = maxExampleBytes
+	}
+	if req.Wildcards {
+		m.labelNames = map[string]bool{}
+	}
+	err := m.read(ctx, req.Query, req.Range, "lines", func(service string, l Line) {
+		l.exampleRoom = &exampleRoom
+		m.add(service, l)
+	})
+	if err != nil {
 		return nil, err
 	}
 	// The lines of the previous range are counted in one step of their own, before all others.
@@ -189,6 +242,7 @@ func (m *mining) read(
 	err = plan.Read(ctx, 0, func(batch []sample.Line) error {
 		slices.SortStableFunc(batch, func(a, b sample.Line) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
 		for _, l := range batch {
+			m.observeLabels(&l)
 			add(l.Service, Line{
 				Timestamp: l.Timestamp,
 				Text:      []byte(l.Line),

@@ -74,6 +74,8 @@ type Line struct {
 	Metadata  labels.Labels
 	// Weight is the number of lines that a sampled line represents; 0 is 1.
 	Weight int64
+	// exampleRoom has the bytes that examples may still take. It is nil if the line must not become an example.
+	exampleRoom *int
 }
 
 // Miner counts the lines of one service by template, level and request.
@@ -100,6 +102,9 @@ type series struct {
 	samples []Sample
 	// sampled is set if a line represents others, which may have other values.
 	sampled bool
+	// examples are some of the lines that were offered as such.
+	examples []string
+	offered  int
 }
 
 // NewMiner returns a miner for one service.
@@ -131,6 +136,9 @@ func (m *Miner) train(l Line, create bool) (ok bool) {
 	s := m.seriesOf(t, variant{l.Level, r})
 	s.sampled = s.sampled || weight > 1
 	s.observe(counted)
+	if l.exampleRoom != nil {
+		s.keepExample(line, l.exampleRoom)
+	}
 	return ok
 }
 
@@ -164,6 +172,7 @@ func (m *Miner) move(into, from *miner.Template) {
 		s := m.seriesOf(into, old.variant)
 		s.samples = addSamples(s.samples, old.samples)
 		s.sampled = s.sampled || old.sampled
+		s.examples = append(s.examples, old.examples...)
 	}
 	delete(m.series, from)
 }
@@ -183,7 +192,7 @@ func (s *series) observe(counted Sample) {
 
 // pattern returns the pattern of the series.
 func (s *series) pattern() Pattern {
-	p := Pattern{Text: s.before, Level: s.level, Path: s.path, Samples: s.samples}
+	p := Pattern{Text: s.before, Level: s.level, Path: s.path, Samples: s.samples, examples: s.examples}
 	var message string
 	if t := s.template; t != nil {
 		p.Text, message = s.around(t.String()), t.Message()

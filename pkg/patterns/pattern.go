@@ -25,6 +25,13 @@ type Pattern struct {
 	Samples []Sample
 	// Previous is the number of lines in the time range before, if Request.Compare is set.
 	Previous int64
+	// Selection is set if Request.Select is.
+	Selection Selection
+	// Wildcards describe those of Message, if Request.Wildcards is set.
+	Wildcards []Wildcard
+
+	// examples are some of its lines.
+	examples []string
 }
 
 // Sample counts the lines in the step that begins at T, in nanoseconds. Earlier releases count no bytes.
@@ -63,6 +70,7 @@ func Merge(patterns []Pattern) []Pattern {
 		if !ok {
 			index[k] = len(out)
 			p.Services = slices.Clone(p.Services)
+			p.examples = slices.Clip(p.examples)
 			out = append(out, p)
 			continue
 		}
@@ -71,6 +79,7 @@ func Merge(patterns []Pattern) []Pattern {
 		}
 		out[i].Samples = addSamples(out[i].Samples, p.Samples)
 		out[i].Services = append(out[i].Services, p.Services...)
+		out[i].examples = append(out[i].examples, p.examples...)
 	}
 	for i := range out {
 		slices.Sort(out[i].Services)

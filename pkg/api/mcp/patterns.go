@@ -4,13 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/prometheus/prometheus/model/labels"
-
 	"logstore/pkg/logql/sample"
-	"logstore/pkg/logql/syntax"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
 )
@@ -31,7 +27,7 @@ func (c *call) patterns(ctx context.Context) error {
 	step := max(int64(time.Minute), (c.span.End-c.span.Start)/patternSteps)
 	finder := *c.deps.Patterns
 	finder.Ingest = nil // The patterns from ingest have no services, and their time range is rounded.
-	found, err := finder.Find(ctx, patterns.Request{Query: query, Range: c.span, Step: step})
+	found, err := finder.Find(ctx, patterns.Request{Query: query, Range: c.span, Step: step, Select: true})
 	if err != nil {
 		return err
 	}
@@ -50,7 +46,10 @@ func (c *call) patterns(ctx context.Context) error {
 	}
 	return c.out.keep(all, limit, func(i int) (string, error) {
 		p := &found.Patterns[i]
-		own := patternQuery(query, p, found.Patterns)
+		own, err := p.Query(query)
+		if err != nil {
+			return "", err
+		}
 		variants, err := c.variantsOf(ctx, own, p, step)
 		if sample.ExceedsLimit(err) {
 			querier.Warn(ctx, "some patterns have no example: "+err.Error())
@@ -58,23 +57,6 @@ func (c *call) patterns(ctx context.Context) error {
 		}
 		return c.patternRow(p, variants) + c.out.logQLLine(own.String()), err
 	})
-}
-
-// patternQuery returns the query for the lines of one of the patterns of a query.
-func patternQuery(query *syntax.LogQuery, p *patterns.Pattern, all []patterns.Pattern) *syntax.LogQuery {
-	own := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages}
-	if len(p.Services) == 1 && slices.ContainsFunc(query.Matchers, func(m *labels.Matcher) bool {
-		return m.Name == serviceLabel && syntax.IsSelective(m)
-	}) {
-		own = query.WithLabel(serviceLabel, p.Services[0])
-	}
-	own.Stages = slices.Concat(own.Stages, p.Stages())
-	isTwin := func(o patterns.Pattern) bool { return o.Text == p.Text && o.Level != p.Level }
-	if slices.ContainsFunc(all, isTwin) {
-		level := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, levelLabel, p.Level)}
-		own.Stages = append(own.Stages, &syntax.LabelFilterStage{Filter: level})
-	}
-	return own
 }
 
 func (c *call) patternRow(p *patterns.Pattern, variants []*variant) string {

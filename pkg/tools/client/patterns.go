@@ -15,6 +15,8 @@ type Pattern struct {
 	Bytes int64 `json:"bytes,omitempty"`
 	// Filter has the stages that select events without a body, which no pattern matches.
 	Filter string `json:"filter,omitempty"`
+	// Query selects the lines of the pattern. Loki and earlier releases do not report it.
+	Query string `json:"query,omitempty"`
 }
 
 // Lines returns the number of the pattern's lines.
@@ -25,9 +27,15 @@ func (p Pattern) Lines() (n int64) {
 	return n
 }
 
-// Patterns returns the templates of a query's lines.
-func (c *Client) Patterns(ctx context.Context, query string, span TimeRange, step time.Duration) ([]Pattern, error) {
+// Patterns returns the templates of a query's lines. withQueries asks for the Query of each.
+func (c *Client) Patterns(
+	ctx context.Context, query string, span TimeRange, step time.Duration, withQueries bool,
+) ([]Pattern, error) {
 	var a struct{ Data []Pattern }
-	err := c.get(ctx, "/loki/api/v1/patterns", span.with("query", query, "step", seconds(step)), &a)
+	params := span.with("query", query, "step", seconds(step))
+	if withQueries {
+		params.Set("queries", "true")
+	}
+	err := c.get(ctx, "/loki/api/v1/patterns", params, &a)
 	return a.Data, err
 }

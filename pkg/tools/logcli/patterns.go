@@ -69,7 +69,7 @@ func (f *patternsFlags) list(
 	if err != nil {
 		return err
 	}
-	list, err := cl.Patterns(ctx, query, span, time.Duration(f.step))
+	list, err := cl.Patterns(ctx, query, span, time.Duration(f.step), f.json)
 	if err != nil {
 		return err
 	}
