@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
 const { matchOf, ruleOf } = await source('explore/droprule.ts');
-const kind = (pattern, level = 'unknown', services = []) => ({ pattern, message: pattern, level, services });
+const kind = (message, services = []) => ({ message, services, selection: { rule: `|> "${message}"` } });
 
 test('a drop rule keeps the filters of the query, or is refused', () => {
   const match = (query) => matchOf(query, kind('x'), []);
@@ -14,16 +14,11 @@ test('a drop rule keeps the filters of the query, or is refused', () => {
   }
 });
 
-test('a drop rule leaves out other patterns, levels and services', () => {
-  const all = [
-    kind('GET /a/<_>', 'info', ['web']),
-    kind('GET /a/<_>/b', 'info', ['web']),
-    kind('GET /a/', 'info', ['web']),
-    kind('GET /a/c', 'info', ['mail']),
-    kind('GET /a/d', 'error', ['web']),
-  ];
-  const want = '{a="b", service_name="web"} |> "GET /a/<_>" !> "GET /a/<_>/b" | detected_level="info"';
-  assert.equal(matchOf('{a="b"}', all[0], all), want);
+test('a drop rule names the service, unless the store may know none', () => {
+  const all = [kind('x', ['web']), kind('y', ['unknown_service'])];
+  assert.equal(matchOf('{a="b"}', all[0], [all[0]]), '{a="b", service_name="web"} |> "x"');
+  assert.equal(matchOf('{a="b"}', all[1], [all[1]]), '{a="b"} |> "y"');
+  assert.equal(matchOf('{a="b"}', all[1], all), '{a="b", service_name="unknown_service"} |> "y"');
 });
 
 test('a drop rule is YAML', () => {

@@ -4,7 +4,8 @@ import { source } from '../e2e/source.mjs';
 
 const { isSearch } = await source('search/terms.ts');
 const { termOf } = await source('search/write.ts');
-const { levelsOf, withLevels, withoutTerm, withPipes, withTerm, withWorseLevels } = await source('search/refine.ts');
+const { continued, levelsOf, withLevels, withoutTerm, withPipes, withTerm, withWorseLevels } =
+  await source('search/refine.ts');
 const { correct } = await source('explore/editor/correct.ts');
 const { withoutIds } = await source('explore/fields/clicks.ts');
 
@@ -84,10 +85,21 @@ test('terms that follow stages get a where', () => {
     [['{a="b"}', '|top'], '{a="b"} |top x'],
     [['"a:b"', '!= "c"'], '("a:b") != "c" | where x'],
     [['a:b', '!= "c"'], 'a:b != "c" | where x'],
+    [['a', '!> "b"', '!> "c"'], 'a |= "" !> "b" !> "c" | where x'],
   ]) {
     assert.equal(withTerm(terms, 'x'), want);
   }
   assert.equal(withoutTerm(['a', '| json', 'b'], '| json'), 'a b');
+});
+
+test('a query that continues the LogQL of a search is written as that search', () => {
+  const stage = '| __search__=~"? a"';
+  const search = { terms: ['a', '| top b'], logql: `{service_name=~".+|"} ${stage}` };
+  assert.equal(continued(search, `${search.logql} |> "<_> c"`), 'a |> "<_> c"');
+  assert.equal(continued(search, `{service_name="my web"} ${stage} | d="e"`), 'a service_name:"my web" | d="e"');
+  for (const other of [`{job="web"} ${stage}`, '{service_name="web"} |= "c"', `sum(rate(${search.logql} [1m]))`]) {
+    assert.equal(continued(search, other), other);
+  }
 });
 
 test('a comparison of levels is a list of levels', () => {

@@ -10,6 +10,7 @@ import './marks.mjs';
 import './trouble.mjs';
 import './rules.mjs';
 import './droprule.mjs';
+import './wildcards.mjs';
 import './licences.mjs';
 import './scope.mjs';
 import './imports.mjs';

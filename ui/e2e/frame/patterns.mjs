@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { find, go, nano, push } from '../browser.mjs';
+import { look } from '../axe.mjs';
+import { click, find, go, nano, open, push } from '../browser.mjs';
 import { page } from './page.mjs';
 
 const cells = (column) => page.locator(`.pat tbody td:nth-child(${column})`).allTextContents();
@@ -30,4 +31,69 @@ test('old access logs have patterns by path, which sort by bytes and exclude hea
   assert.deepEqual(await cells(3), ['GET /orders/…?…', 'starting version 2.4.1']);
   await page.getByText('GET /orders/…?…').click();
   await page.locator('.summary').getByText('2 lines').waitFor();
+});
+
+const logins = { from: Date.now() - 4 * 86400e3, to: Date.now() - 4 * 86400e3 + 600e3 };
+const search = 'service:gate';
+const asked = () => new URLSearchParams(page.url().split('?')[1]).get('q');
+const button = (name) => page.getByRole('button', { name });
+const listed = (n) =>
+  page
+    .locator('.summary')
+    .getByText(new RegExp(`^${n} lines`))
+    .waitFor();
+const valid = page.getByRole('row').filter({ hasText: 'password for … from' });
+
+test('a pattern adds to the search what selects or excludes exactly its lines', async () => {
+  const users = ['ann', 'anne', 'bob', 'eve', 'kim', 'lee'];
+  const user = (i) => (i < 11 ? '' : 'invalid user ') + users[i % 6];
+  const messages = Array.from({ length: 30 }, (_, i) => `Failed password for ${user(i)} from 192.0.2.${i}`);
+  messages.push(...[10, 20, 40].map((n) => `<b>"a"</b> \`wrote\` ${n} rows`));
+  const lines = messages.map((text, i) => [nano(logins.from + i + 1), `Mar 14 08:00:00 gate sshd[${i}]: ${text}`]);
+  await push({ service_name: 'gate' }, lines);
+  await open(page, find(search, { ...logins, tab: 'patterns' }));
+  await button(/^Show 11 lines/).waitFor();
+  assert.deepEqual(await look(page, 'wildcards'), []);
+  await button(/^Show 11 lines/).press('Enter');
+  await listed(11);
+  assert.ok(asked().startsWith(`${search} |> `), asked());
+
+  await open(page, find(search, { ...logins, tab: 'patterns' }));
+  await click(valid.getByRole('button', { name: /^Exclude/ }));
+  await page.getByText('2 patterns', { exact: true }).waitFor();
+  assert.deepEqual(await cells(5), ['19', '3']);
+  await click(button(/^Exclude .*wrote/));
+  await page.getByText('1 pattern', { exact: true }).waitFor();
+  assert.ok(asked().startsWith(`${search} | `), asked());
+});
+
+test('a wildcard leads to its values, and a value to its lines', async () => {
+  await open(page, find(search, { ...logins, tab: 'patterns' }));
+  await valid.getByRole('button', { name: 'Values of password_for' }).press('Enter');
+  await click(
+    page
+      .getByRole('row', { name: /^ann 2/ })
+      .getByRole('button')
+      .first(),
+  );
+  await listed(2);
+  assert.match(asked(), /^service:gate .* \| where password_for:ann$/);
+
+  await open(page, find(search, { ...logins, tab: 'patterns' }));
+  await click(page.getByRole('row').filter({ hasText: 'wrote' }).getByRole('button', { name: 'Values of wrote' }));
+  await page.getByRole('row', { name: /^3 20 .* 40 70$/ }).waitFor();
+});
+
+test('a word of a line offers the values of its wildcard, and is filtered as a whole word', async () => {
+  const choose = async (item) => {
+    await open(page, find(search, logins));
+    await click(page.locator('.row', { hasText: 'for ann from 192.0.2.6' }).locator('.mark'));
+    await page.locator('.word').getByText('ann', { exact: true }).press('Enter');
+    await click(page.getByRole('menuitem', { name: item }));
+  };
+  await choose(/^Values of password_for/);
+  await page.getByRole('row', { name: /^lee 1/ }).waitFor();
+  await choose('Filter for “ann”');
+  await listed(5);
+  assert.equal(asked(), `${search} |~ \`\\bann\\b\``);
 });

@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { LokiError } from '../api';
 import { Nearest } from '../nearest';
 import { Loading, Notice } from '../parts';
+import { continued, type Search } from '../search/refine';
 import { beforeText, clockText } from '../span';
 import { inAddress, snapped } from '../instants';
 import { between, local, resolveRange, type Range } from '../time';
@@ -20,7 +21,7 @@ const fewest = 50;
 
 // ChangedTab shows what differs between two times. start is the beginning of the time on the screen. typed is the
 // query as the user wrote it: a search may have another translation at another time.
-export function ChangedTab({ asked, start, typed }: { asked: Compared; start: number; typed: string }) {
+export function ChangedTab({ asked, start, search, typed }: { asked: Compared; start: number; search: Search | null; typed: string }) {
   const [answer, setAnswer] = useState<Answer | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const [turn, setTurn] = useState(0);
@@ -35,7 +36,7 @@ export function ChangedTab({ asked, start, typed }: { asked: Compared; start: nu
   }, [turn]);
   const running = !answer?.done && !error && !stop.current?.signal.aborted;
   const earlier = answer?.progress.earlier, compared = { ...asked, ...earlier };
-  const find = (q: string) => go('explore', { q, from: inAddress(snapped(Math.min(asked.from, compared.otherFrom))), to: inAddress(snapped(Math.max(asked.to, asked.otherTo))) });
+  const find = (q: string) => go('explore', { q: search && asked.query.startsWith(search.logql) ? continued(search, q) : q, from: inAddress(snapped(Math.min(asked.from, compared.otherFrom))), to: inAddress(snapped(Math.max(asked.to, asked.otherTo))) });
   const move = (range: Range) => {
     const times = resolveRange(range);
     amend({ q: typed, ...range, changed: `${times.start}-${times.end}`, before: '', what: '' }, false);

@@ -4,8 +4,9 @@ import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { copy } from '../saved/copy';
 import { spanText } from '../span';
-import { bytes, count } from '../units';
-import { type Kind, matchOf, ruleOf } from './droprule';
+import { bytes, plural } from '../units';
+import { matchOf, ruleOf } from './droprule';
+import type { Kind } from './wildcards';
 import './dropdialog.css';
 
 interface Props {
@@ -44,8 +45,6 @@ function useSaving(match: string | null, start: number, end: number): Saving | u
   return saving;
 }
 
-const linesText = (n: number) => `${count(n)} line${n === 1 ? '' : 's'}`;
-
 // DropDialog shows the ingest rule that drops the lines of a pattern, and what the rule would save.
 export function DropDialog({ query, row, rows, sampled, start, end, show, close }: Props) {
   const box = useRef<HTMLDialogElement>(null);
@@ -67,8 +66,9 @@ export function DropDialog({ query, row, rows, sampled, start, end, show, close 
     return (
       <>
         In this time range of {spanText(end - start)}, the rule would have saved <strong>{bytes(saving.bytes)}</strong>{' '}
-        in {linesText(saving.lines)}, before compression.
-        {more && ` The pattern itself matches only ${linesText(row.lines)}, so check what else the rule would drop.`}
+        in {plural(saving.lines, 'line')}, before compression.
+        {more &&
+          ` The pattern itself matches only ${plural(row.lines, 'line')}, so check what else the rule would drop.`}
         {features?.restricted && ' The rule also drops lines of streams that you cannot access.'}
       </>
     );

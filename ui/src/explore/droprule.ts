@@ -1,29 +1,7 @@
 // The ingest rule that drops the lines of a pattern.
 import type { SyntaxNode } from '@lezer/common';
-import { addMatcher, parse, quote } from '../logql';
-
-export interface Kind {
-  pattern: string;
-  filter?: string;
-  message: string;
-  level: string;
-  services: string[];
-}
-
-// covers reports whether the filter |> of a pattern finds all lines of another pattern.
-function covers(pattern: string, other: string): boolean {
-  const literals = pattern.split('<_>');
-  const last = literals.pop()!;
-  // A wildcard of the other pattern is one character that no literal has.
-  const line = other.replaceAll('<_>', '\uffff');
-  let at = 0;
-  for (const literal of literals) {
-    const found = line.indexOf(literal, at);
-    if (found < 0) return false;
-    at = found + literal.length + 1;
-  }
-  return at <= line.length && line.slice(at).endsWith(last);
-}
+import { addMatcher, parse } from '../logql';
+import type { Kind } from './wildcards';
 
 // filtersOf returns the selector and the filters of a log query. It returns null if they depend on another stage, which
 // a rule cannot have: a label filter on a parser, or the pattern on a stage that rewrites the line.
@@ -53,20 +31,11 @@ export function matchOf(query: string, kind: Kind, all: Kind[]): string | null {
   let match = filtersOf(query);
   if (match === null || query.includes('__tenant_id__')) return null;
   const service = kind.services.length === 1 && kind.services[0];
-  const others = all.filter((o) => o !== kind && !o.filter && covers(kind.pattern, o.pattern));
-  // A store that discovers no service names or levels still reports unknown ones, which no filter would match.
+  // A store that discovers no service names still reports unknown ones, which no filter would match.
   if (service && (service !== 'unknown_service' || all.some((o) => o.services.join() !== service))) {
     match = addMatcher(match, 'service_name', '=', service);
   }
-  match += ` |> ${quote(kind.pattern)}`;
-  const rivals = others.filter((o) => o.level === kind.level && (!service || o.services.includes(service)));
-  for (const pattern of new Set(rivals.map((o) => o.pattern))) {
-    if (!covers(pattern, kind.pattern)) match += ` !> ${quote(pattern)}`;
-  }
-  if ((kind.level && kind.level !== 'unknown') || others.some((o) => o.level !== kind.level)) {
-    match += ` | detected_level=${quote(kind.level)}`;
-  }
-  return match;
+  return `${match} ${kind.selection.rule}`;
 }
 
 // scalar writes a string of YAML: in single quotes, unless it has a character that needs an escape.

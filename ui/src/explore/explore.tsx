@@ -4,7 +4,7 @@ import { closeChanged, comparedBy, openChanged } from '../changed/open';
 import { useFeatures } from '../features';
 import { later } from '../later';
 import { lineHash, lineParams, linkTo } from '../links';
-import { logPart } from '../logql';
+import { addMatcher, addStage, logPart } from '../logql';
 import { Notice } from '../parts';
 import { copy } from '../saved/copy';
 import { rowsOf, rowsParam } from '../saved/view';
@@ -12,7 +12,7 @@ import { Chips } from '../search/chips';
 import { hasSubsearch, isPipe, needsRange, withLog, withPipes, withTerm } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { stagesFor } from './fields/rewritten';
-import { nameText, phrase, termOf } from '../search/write';
+import { labelTerm, nameText, phrase, termOf } from '../search/write';
 import { loadSettings, saveSettings, type Settings } from '../store';
 import { nsToMs, resolveRange } from '../time';
 import { amend, param, place as currentPlace, type Place } from '../url';
@@ -142,7 +142,14 @@ export function Explore({ place }: { place: Place }) {
   // Clicks add terms to a search, and start one in an empty bar.
   const searched = search?.staged ? undefined : search?.terms, source = search?.terms ?? [shownQuery.trim()];
   const terms = searched ?? (shownQuery ? null : []), show = (q: string) => run(q, { tab: 'lines' });
+  const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : shown?.answer.entries ?? [];
   const acts: Acts = {
+    lines: list,
+    narrow: ({ service, stages }, pipes = search?.pipes?.text.slice(2), tab = 'lines') => {
+      const log = logPart(source[0] ?? '') ?? '';
+      const narrowed = terms ? [...terms, service ? labelTerm('service_name', service) : '', stages] : [addStage(service ? addMatcher(log, 'service_name', '=', service) : log, stages)];
+      run(withPipes(narrowed, pipes), { tab, column: '' });
+    },
     query: shownQuery, apply: (turn) => show(turn(shownQuery)), follow: (id) => show(phrase(id)), columns: settings.columns, column,
     filter: (op, by, prepare = (q) => q) => show(terms ? withTerm(terms, stagesFor(terms, (log) => filtered(prepare(log), op, by)) || termOf(op, by)) : withLog(search, filtered(prepare(source[0]), op, by))),
     terms: searched, source, pipe: (pipes, tab = 'lines', own = source) => run(withPipes(own, pipes), { tab, column: '' }),
@@ -175,7 +182,6 @@ export function Explore({ place }: { place: Place }) {
   const leaveTrace = () => leave({ trace: '' }), leaveContext = () => leave({ around: '' });
   const changed = (from: number, to: number) => openChanged({ query: search && hasSubsearch(shownQuery) ? search.text : logPart(shownQuery) ?? shownQuery, from, to });
 
-  const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : shown?.answer.entries ?? [];
   const step = (by: number) => { const i = list.findIndex((e) => e.id === open?.id), e = list[i + by]; if (i >= 0 && e) setOpen(e); };
   const close = () => { if (panel) setPanel(''); else if (open) setOpen(null); else if (context) leaveContext(); else if (trace) leaveTrace(); else if (compared) closeChanged(); else if (side && !wide()) setSide(false); else return false; };
   const first = () => document.querySelector<HTMLElement>('.virtual .mark[tabindex="0"]')?.focus();

@@ -16,7 +16,8 @@ export function Menu({ menu: { title, choices, anchor }, close }: { menu: MenuAt
     const below = at.bottom + 4 + el.offsetHeight <= innerHeight;
     el.style.left = `${Math.max(4, Math.min(at.left, innerWidth - el.offsetWidth - 4))}px`;
     el.style.top = `${below ? at.bottom + 4 : Math.max(4, at.top - 4 - el.offsetHeight)}px`;
-    el.querySelector('button')?.focus({ preventScroll: true });
+    // A choice that comes late must not move the focus.
+    if (!el.contains(document.activeElement)) el.querySelector('button')?.focus({ preventScroll: true });
   }, [anchor, choices]);
   const leave = () => { if (anchor.isConnected) (anchor as HTMLElement).focus({ preventScroll: true }); close(); };
   const move = (e: KeyboardEvent) => {

@@ -1,32 +1,27 @@
 import { useEffect, useState } from 'preact/hooks';
 import { json, ns } from '../api';
-import { PatternText } from '../changed/pattern';
 import { Icon } from '../icons/icon';
 import { later } from '../later';
 import { toLevel } from '../level';
 import { Axis, Notice, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
 import { spanText } from '../span';
-import { bytes, count } from '../units';
+import { bytes, count, plural } from '../units';
 import { change } from './charts/compare';
+import type { Acts } from './fields/choices';
 import { Waiting } from './load';
 import { type Choice, Menu, type MenuAt } from './menu';
-import { patternQuery } from './patternquery';
 import type { Shown } from './shown';
+import { type Kind, valuesChoice } from './wildcards';
 import './patterns.css';
 
 const DropDialog = later(() => import('./dropdialog').then((m) => m.DropDialog));
 
 // Item is a pattern as the store sends it. Its samples are pairs of seconds and lines.
-interface Item {
+interface Item extends Partial<Kind> {
   pattern: string;
-  // filter selects records without a body, which no pattern of a line tells apart.
-  filter?: string;
-  message: string;
   samples: [number, number][];
-  level?: string;
   bytes?: number;
-  services?: string[];
   previous_lines?: number;
 }
 
@@ -67,7 +62,7 @@ export function usePatterns({ start, end }: Pick<Shown, 'start' | 'end'>, query:
 
 function toRow(item: Item): Row {
   const lines = item.samples.reduce((sum, [, n]) => sum + n, 0);
-  return { filter: '', level: '', bytes: 0, services: [], previous_lines: 0, ...item, lines };
+  return { level: '', bytes: 0, services: [], wildcards: [], previous_lines: 0, ...item, lines } as Row;
 }
 
 const isCompared = (rows: Row[]) => rows.some((r) => r.previous_lines);
@@ -76,7 +71,7 @@ const isCompared = (rows: Row[]) => rows.some((r) => r.previous_lines);
 export function patternsText({ rows, sampled }: Found, start: number, end: number): string {
   if (!rows) return '';
   const compared = isCompared(rows) ? `, compared with the previous ${spanText(end - start)}` : '';
-  return `${count(rows.length)} pattern${rows.length === 1 ? '' : 's'}${sampled ? ' in a sample' : ''}${compared}`;
+  return `${plural(rows.length, 'pattern')}${sampled ? ' in a sample' : ''}${compared}`;
 }
 
 const rank: Record<string, number> = { critical: 0, error: 1, warn: 2 };
@@ -98,11 +93,11 @@ interface Props {
   start: number;
   end: number;
   show: (query: string) => void;
-  filter: (stage: string) => void;
+  acts: Acts;
 }
 
 // Patterns shows similar lines as one row.
-export function Patterns({ found, start, end, show, filter }: Props) {
+export function Patterns({ found, start, end, show, acts }: Props) {
   const { query, rows, sampled, warnings, error, retry } = found;
   const [menu, setMenu] = useState<MenuAt | null>(null);
   const [dropped, setDropped] = useState<Row | null>(null);
@@ -126,7 +121,6 @@ export function Patterns({ found, start, end, show, filter }: Props) {
     for (const [at, n] of r.samples) values[Math.max(0, Math.floor(at / step) - first)] += n;
     return values;
   };
-  const queryOf = (r: Row) => patternQuery(query, r, rows);
   const head = (to: Order) => (
     <th
       class={to === 'Service' ? '' : 'num'}
@@ -141,58 +135,73 @@ export function Patterns({ found, start, end, show, filter }: Props) {
     const moved = compared ? change(r.lines, r.previous_lines) : null;
     const level = toLevel(r.level);
     const service = r.services.join(', ');
-    const quoted = JSON.stringify(r.pattern);
+    const { stages, exclusion } = r.selection;
+    const name = r.message.slice(0, 100);
+    const list = () => acts.narrow(r.selection, '');
+    const exclude = () => acts.narrow({ stages: exclusion! }, '', 'patterns');
     const share = (100 * r.bytes) / total;
     const choices: Choice[] = [
-      { icon: 'search', text: 'Show matching lines', act: () => show(queryOf(r)) },
-      { icon: 'equal-not', text: 'Exclude this pattern', act: () => filter(`!> ${quoted}`) },
+      { icon: 'search', text: 'Show matching lines', act: list },
+      { icon: 'equal-not', text: 'Exclude this pattern', act: exclude },
       { icon: 'trash-2', text: 'Write a drop rule', note: bytes(r.bytes), act: () => setDropped(r) },
     ];
+    const wildcard = (i: number) => {
+      if (!r.wildcards[i]) return <var>…</var>;
+      const { text, code, act } = valuesChoice(r, r.wildcards[i], acts);
+      const click = (e: Event) => {
+        e.stopPropagation();
+        act();
+      };
+      return (
+        <button type="button" aria-label={text} title={text} data-adds={code} onClick={click}>
+          …
+        </button>
+      );
+    };
     return (
-      <tr key={r.level + r.pattern + r.message + r.filter}>
+      <tr key={r.level + r.pattern + r.message + stages}>
         <td class={`lv ${level}`}>{level === 'unknown' ? '' : level}</td>
         <td class="cut" title={service}>
           {service}
         </td>
         <td>
-          <button
-            type="button"
-            class="pattern"
-            title={`${r.message}\nShow matching lines`}
-            data-adds={r.filter || `|> ${quoted}`}
-            onClick={() => show(queryOf(r))}
-          >
+          {/* biome-ignore lint/a11y: buttons cannot be nested, so the keyboard has the button of the row's count. */}
+          <div class="pattern" title={`${r.message}\nShow matching lines`} data-adds={stages} onClick={list}>
             <code>
-              <PatternText text={r.message} />
+              {r.message.split('<_>').map((literal, i) => [i > 0 && wildcard(i - 1), <span key={i}>{literal}</span>])}
             </code>
-          </button>
+          </div>
         </td>
         <td>
           <Spark values={course(r)} kind={(['e', 'e', 'w', 'i'] as const)[rankOf(r)]} label="Lines over time" />
         </td>
-        <td class="num">{count(r.lines)}</td>
+        <td class="num">
+          <button type="button" class="lines" aria-label={`Show ${plural(r.lines, 'line')}: ${name}`} onClick={list}>
+            {count(r.lines)}
+          </button>
+        </td>
         <td class={`num ${moved?.up ? 'up' : 'quiet'}`}>{moved?.text}</td>
         <td class="num">
           {bytes(r.bytes)} <span class="quiet">{share < 1 ? '<1' : Math.round(share)} %</span>
         </td>
         {/* Exclusions and drop rules match lines, which records without a body do not have. */}
         <td>
-          {!r.filter && (
+          {exclusion && (
             <>
               <button
                 type="button"
                 class="b quiet tiny"
-                aria-label={`Exclude ${r.message.slice(0, 100)}`}
+                aria-label={`Exclude ${name}`}
                 title="Exclude this pattern"
-                data-adds={`!> ${quoted}`}
-                onClick={() => filter(`!> ${quoted}`)}
+                data-adds={exclusion}
+                onClick={exclude}
               >
                 ≠
               </button>
               <button
                 type="button"
                 class="b quiet tiny"
-                aria-label={`Actions for ${r.message.slice(0, 100)}`}
+                aria-label={`Actions for ${name}`}
                 aria-haspopup="menu"
                 title="More actions"
                 onClick={(e) => setMenu({ title: 'Pattern', choices, anchor: e.currentTarget })}

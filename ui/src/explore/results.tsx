@@ -4,7 +4,7 @@ import type { Compared } from '../changed/open';
 import { Icon } from '../icons/icon';
 import { inAddress } from '../instants';
 import { levels, type Level } from '../level';
-import { addFirst, logPart } from '../logql';
+import { logPart } from '../logql';
 import { later } from '../later';
 import { Notice } from '../parts';
 import { copy } from '../saved/copy';
@@ -115,7 +115,7 @@ export function Results(props: Props) {
       </div>
       {current === 'lines' && shown.skipped && <Notice kind="odd" act={() => to({ marked: '' })} label={`Show the ${newest}`}>Showing the lines around the marked line, not the {newest} lines of the time range.</Notice>}
       {current === 'lines' && lost && <Notice kind="odd">The linked line is not in the results. It may have been deleted, or it may belong to another tenant.</Notice>}
-      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} typed={props.compared.query === shown.asked ? (pipes ? withPipes(search.terms) : shown.typed) : props.compared.query} /> : !(entries.length || table?.groups || (!pipes?.count && table?.rows.length) || (table && total)) ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
+      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} search={search} typed={props.compared.query === shown.asked ? (pipes ? withPipes(search.terms) : shown.typed) : props.compared.query} /> : !(entries.length || table?.groups || (!pipes?.count && table?.rows.length) || (table && total)) ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} acts={acts} />
         : isTable(pipes) ? <PipedTable shown={shown} edited={edited!} stale={stale} fields={fields} run={run} />
         : pipes && top ? <SortedList {...props} log={log} entries={entries} field={top} cut={table!.cut || entries.length === pipes.limit} end={lowest ? 'lowest' : 'highest'} sortBy={sortBy} />
         : old ? <Waiting rows={12} />

@@ -7,12 +7,14 @@ import { instant, nowFrom, readChanged } from '../changed/read';
 import { Icon } from '../icons/icon';
 import { type Level, toLevel } from '../level';
 import { Spark } from '../parts';
+import { continued } from '../search/refine';
+import { labelTerm } from '../search/write';
 import { clockText, spanText } from '../span';
 import { local, type Range } from '../time';
 import { count, plural } from '../units';
 import { address } from '../url';
 import { useKeptFocus } from './refresh';
-import { inScope } from './scope';
+import { inScope, scopeSelector } from './scope';
 import type { Overview } from './services';
 import { stateOf } from './trouble';
 
@@ -139,9 +141,13 @@ export function NewLines({ found, seen, range, other }: Props) {
     const to = Math.min(start + elapsed, since ? from + Math.max(length / 6, 120e3) : end);
     openChanged({ query, from, to, ...(shift !== end - start && { otherFrom: from - shift, otherTo: to - shift }) });
   };
+  const searchOf = ({ service, query }: NewLine) => {
+    const terms = [scopeSelector(seen.scope), service && labelTerm(seen.label, service)];
+    return seen.label === 'service_name' ? continued({ terms, logql: timesOf(seen).query }, query) : query;
+  };
   const row = (l: NewLine) => (
     <li key={l.query}>
-      <a href={address('explore', { q: l.query, ...range })} title={l.query}>
+      <a href={address('explore', { q: searchOf(l), ...range })} title={searchOf(l)}>
         <time title={local(l.since)}>{clockText(l.since, true)}</time>
         <b class={`lv ${l.level}`}>{l.level}</b>
         <span class="cut" title={l.service}>

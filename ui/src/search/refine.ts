@@ -1,8 +1,9 @@
 // A search that the store has translated, and the searches that clicks make of it.
 import { type Translation, translate } from '../api';
 import { anyError, type Level, levels, onlyErrors, toLevel } from '../level';
-import { parse } from '../logql';
+import { parse, selectorOf } from '../logql';
 import { endOfFilters, isSearch, strings } from './terms';
+import { labelTerm } from './write';
 
 // Search is the text in the bar with its translation. Its pipes count as its last term, so that they outlast a change of
 // the other terms. A run of stages counts as a term, too, and the terms after it are those of a where.
@@ -81,7 +82,7 @@ export const needsRange =
   'A live tail or an alert cannot use in(…), because a subsearch takes its values from one time range. Remove it, or list the values.';
 
 export const isPipe = (term: string) => /^\|\s/.test(term) && endOfFilters(term) === 0;
-export const isStage = (term: string) => /^(\|\s|(\|[=~>]|![=~])[\s"])/.test(term) && !isPipe(term);
+export const isStage = (term: string) => /^(\|\s|([|!][=~>])[\s"])/.test(term) && !isPipe(term);
 
 // hasStages is true for a run of stages, and for a log query that is more than a selector.
 export const hasStages = (term: string) =>
@@ -96,10 +97,11 @@ function filtersOf(terms: string[]): string {
     if (isStage(term)) {
       if (!last) parts.push(everything);
       // Before != or !~, a word would become the name of a field.
-      else if (term[0] === '!' && !hasStages(last) && !/(\)|[:=<>]\S+)$/.test(last.replace(strings, '""')))
+      else if (/^![=~]/.test(term) && !hasStages(last) && !/(\)|[:=<>]\S+)$/.test(last.replace(strings, '""')))
         parts[parts.length - 1] = `(${last})`;
       seen.clear();
-      parts.push(term);
+      // The filter !> is text unless it follows a stage.
+      parts.push(term.startsWith('!>') && !hasStages(last ?? '') ? `|= "" ${term}` : term);
     } else if (!seen.has(term)) {
       if (last && hasStages(last)) parts.push('| where');
       seen.add(term);
@@ -121,6 +123,17 @@ const joined = (terms: string[]) => withPipes(terms, terms.find(isPipe)?.slice(2
 
 // withLog puts another log query before the pipes of a staged search, if there is one.
 export const withLog = (search: Search | null, log: string) => withPipes([log], search?.pipes?.text.slice(2));
+
+// continued writes a log query as a search, if the store has made it from the LogQL of that search by one more matcher
+// and by more stages. Any other query stays as it is.
+export function continued(search: Pick<Search, 'terms' | 'logql' | 'staged'> | null, query: string): string {
+  if (!search || search.staged) return query;
+  const [selector, own] = [search.logql, query].map((text) => selectorOf(text) ?? '');
+  const start = own + search.logql.slice(selector.length);
+  const [, name, value] = (own !== selector && /(\w+)="([^"\\]+)"\}$/.exec(own)) || [];
+  if (!query.startsWith(start) || (own !== selector && name !== 'service_name')) return query;
+  return withPipes([...search.terms, name ? labelTerm(name, value) : '', query.slice(start.length).trim()]);
+}
 
 export const withTerm = (terms: string[], ...more: string[]) => joined([...terms, ...more]);
 export const withoutTerm = (terms: string[], term: string) => joined(terms.filter((other) => other !== term));

@@ -1,6 +1,6 @@
 // What the menus of a line offer, with the search term or LogQL that each choice writes.
 import type { Entry } from '../../api';
-import { quote } from '../../logql';
+import { escapeRegExp, quote } from '../../logql';
 import { copy as copyText } from '../../saved/copy';
 import { fieldText, labelTerm, phrase, termOf } from '../../search/write';
 import services from '../../servicelabels.json';
@@ -8,6 +8,9 @@ import { plain } from '../lines/ansi';
 import { accessFields } from './access';
 import { conversion, countBy, countText, draw, filterText, filterValue, isIdentifier, parserStage, titleOf, valuesOf, valueStage, type Op, type Value } from './clicks';
 import type { Choice } from '../menu';
+
+// Selection narrows lines to one service, if it names one, and then by stages of LogQL.
+export interface Selection { service?: string; stages: string }
 
 export interface Acts {
   // query is the LogQL that gave the lines; apply runs the LogQL that it is turned into.
@@ -17,6 +20,10 @@ export interface Acts {
   // the parsers that the LogQL needs beyond the value's own. adds is the text that filter would write, for data-adds.
   filter: (op: Op, by: Value | string, prepare?: (query: string) => string) => void;
   adds: (op: Op, by: Value | string) => string;
+  // narrow adds a selection to the search or the LogQL in the bar. The pipes stay, unless it is given others.
+  narrow: (by: Selection, pipes?: string, tab?: string) => void;
+  // lines are those in the list.
+  lines: Entry[];
   // terms is set while the bar holds a search without stages. source is what pipes follow: these terms, or the log query.
   // pipe runs it, or other terms, with other pipes.
   terms?: string[];
@@ -85,6 +92,16 @@ export const valueChoices = (e: Entry, v: Value, acts: Acts): Choice[] => [
   { icon: 'copy', text: 'Copy value', act: () => copy(v.value) },
 ];
 
+// wordFilter is the choice that filters by a word. A term also matches within longer words, so a stage takes its place
+// if the list shows that this makes a difference.
+function wordFilter(icon: Choice['icon'], text: string, op: Op, e: Entry, word: string, acts: Acts): Choice {
+  const part = escapeRegExp(word), whole = part.replace(/^\w/, '\\b$&').replace(/\w$/, '$&\\b');
+  const has = (expr: string, { line }: Entry) => new RegExp(expr, 'i').test(line);
+  const stages = `${op === '=' ? '|' : '!'}~ ${quote(whole)}`;
+  const differs = has(whole, e) && acts.lines.some((other) => has(part, other) && !has(whole, other));
+  return { ...filterChoice(icon, `${text} “${short(word)}”`, op, word, acts), ...(differs && { code: stages, act: () => acts.narrow({ stages }) }) };
+}
+
 // wordChoices is for a word of the line, which may be the value of a field, too.
 export function wordChoices(e: Entry, word: string, acts: Acts): Choice[] {
   const { apply } = acts;
@@ -92,8 +109,8 @@ export function wordChoices(e: Entry, word: string, acts: Acts): Choice[] {
   return [
     ...follow(word, acts),
     ...(field ? filters(e, field, acts) : []),
-    filterChoice('search', `Filter for “${short(word)}”`, '=', word, acts),
-    filterChoice('equal-not', `Filter out “${short(word)}”`, '!=', word, acts),
+    wordFilter('search', 'Filter for', '=', e, word, acts),
+    wordFilter('equal-not', 'Filter out', '!=', e, word, acts),
     { icon: 'chart-column', text: 'Count matching lines over time', code: acts.terms ? '| stats count()' : 'sum(count_over_time(…))', act: () => (acts.terms ? acts.pipe('stats count()', 'chart', [...acts.terms, termOf('=', word)]) : apply((q) => countText(q, word))) },
     { icon: 'copy', text: 'Copy word', act: () => copy(word) },
   ];

@@ -4,6 +4,7 @@ import type { Entry, NamedId } from '../../api';
 import { Icon, type IconName } from '../../icons/icon';
 import { later } from '../../later';
 import { levelOf } from '../../level';
+import { logPart } from '../../logql';
 import { localNs } from '../../time';
 import { bytes } from '../../units';
 import { plain, spans } from './ansi';
@@ -14,6 +15,8 @@ import { Words } from './linetext';
 import type { Find } from './matches';
 import { Menu, type MenuAt } from '../menu';
 import { causeOf, exceptionsOf, idsOf, saidBy } from './message';
+import { usePatterns } from '../patterns';
+import { valuesChoice, wildcardAt } from '../wildcards';
 import type { Offer } from './values';
 import './panel.css';
 
@@ -38,14 +41,17 @@ interface Props {
 
 // LinePanel has all that is known of a line, to be clicked.
 export function LinePanel({ entry, acts, actions, start, end, find, step, close }: Props) {
-  const [menu, setMenu] = useState<MenuAt | null>(null);
-  const offer: Offer = (anchor, title, choices) => setMenu({ anchor, title, choices });
+  const [menu, setMenu] = useState<(MenuAt & { at?: number }) | null>(null);
+  const offer: Offer = (anchor, title, choices) => setMenu({ anchor, title, choices, at: Number((anchor as HTMLElement).dataset.at ?? -1) });
   const said = saidBy(entry), level = levelOf(entry), ids = idsOf(entry), cause = causeOf(entry);
   const { text, styled } = useMemo(() => spans(said?.message || entry.line), [entry]);
   // The frames of a stack trace are not wrapped, so that each has one row.
   const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
   // An exception that does not stand before the frames is repeated on top.
   const thrown = exceptionsOf(entry).filter((line) => !text.slice(0, frames).includes(line));
+  // Only the patterns tell whether a word varies, so that choice comes when they do.
+  const { at = -1 } = menu ?? {}, { rows = [] } = usePatterns({ start, end }, at < 0 ? '' : logPart(acts.query) ?? '');
+  const varying = menu && at >= 0 && wildcardAt(rows, entry, text, at, at + menu.title.length);
   return (
     <Panel label="Line" close={close} title={<><h2 class="unseen">Line</h2><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
       steps={<><Do icon="chevron-up" label="Previous line" title="Previous line (K)" act={() => step(-1)} /><Do icon="chevron-down" label="Next line" title="Next line (J)" act={() => step(1)} /></>}>
@@ -63,7 +69,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
       <details class="sent"><summary><Icon name="chevron-right" />Raw line<span class="num quiet">{bytes(new TextEncoder().encode(entry.line).length)}</span></summary>
         <pre>{plain(entry.line).slice(0, long)}{entry.line.length > long && '\n…'}</pre>
       </details>
-      {menu && <Menu menu={menu} close={() => setMenu(null)} />}
+      {menu && <Menu menu={varying ? { ...menu, choices: [...menu.choices, { icon: 'table-2', ...valuesChoice(...varying, acts) }] } : menu} close={() => setMenu(null)} />}
     </Panel>
   );
 }

@@ -37,7 +37,7 @@ export function Words({ text, from = 0, to = text.length, styled, hits }: Props)
     if (n === most || index >= to) break;
     if (index > end) out.push(<LineText text={text} from={end} to={index} styled={styled} hits={hits} />);
     end = index + w.length;
-    out.push(<span class="word" role="button" aria-haspopup="menu" tabIndex={n++ ? -1 : 0}><LineText text={text} from={index} to={end} styled={styled} hits={hits} /></span>);
+    out.push(<span class="word" data-at={index} role="button" aria-haspopup="menu" tabIndex={n++ ? -1 : 0}><LineText text={text} from={index} to={end} styled={styled} hits={hits} /></span>);
   }
   return <>{out}<LineText text={text} from={end} to={to} styled={styled} hits={hits} /></>;
 }
