@@ -124,6 +124,7 @@ func TestWildcardsExtractTheirValues(t *testing.T) {
 	}{
 		{header + "Invalid user USER from 192.0.2.#", 1, "user", false},
 		{header + "Invalid user PADUSER from 192.0.2.#", 1, "user", false},
+		{header + "queued, id=<#>, done", 0, "id_2", false},
 		{header + "# rows were copied", 0, "rows", true},
 		{header + "gave up after # tries", 0, "tries", true},
 		{header + "child has exit code #", 0, "code", false},

@@ -89,16 +89,18 @@ func (f *fields) within(part, token string, textOf func(line string) string) (ou
 		}
 	}
 
+	// A wildcard may include the space before its value, or the bracket that closes <ann@example.com>.
 	for i, some := range values {
-		// A wildcard includes the spaces before a value if their number varies.
-		if len(some) > 0 && !slices.ContainsFunc(some, func(v string) bool { return !strings.HasPrefix(v, " ") }) {
-			literals[i] += " "
-			if first >= 0 {
-				whole[first+i] += " "
-			}
-			for n := range some {
-				some[n] = some[n][1:]
-			}
+		before := cutShared(some, " ", strings.CutPrefix)
+		after := ""
+		if strings.HasSuffix(literals[i], "<") {
+			after = cutShared(some, ">", strings.CutSuffix)
+		}
+		literals[i] += before
+		literals[i+1] = after + literals[i+1]
+		if first >= 0 {
+			whole[first+i] += before
+			whole[first+i+1] = after + whole[first+i+1]
 		}
 	}
 
@@ -124,6 +126,21 @@ func (f *fields) within(part, token string, textOf func(line string) string) (ou
 		out = append(out, w)
 	}
 	return out
+}
+
+// cutShared cuts a text from the values and returns it, if all of them have it.
+func cutShared(values []string, text string, cut func(value, text string) (string, bool)) string {
+	lacks := func(value string) bool {
+		_, found := cut(value, text)
+		return !found
+	}
+	if len(values) == 0 || slices.ContainsFunc(values, lacks) {
+		return ""
+	}
+	for i := range values {
+		values[i], _ = cut(values[i], text)
+	}
+	return text
 }
 
 // align returns the index in whole at which the literals of a part fit best, or -1. A part has no escapes of JSON.
