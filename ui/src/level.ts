@@ -16,6 +16,12 @@ export const onlyErrors = `| __search__=~"? ${anyError}"`;
 
 export const toLevel = (text: string | undefined): Level => names.get((text ?? '').toLowerCase()) ?? 'unknown';
 
+// rankOf orders by urgency. Critical lines, errors and warnings have the ranks 0 to 2, and all other lines 3.
+export const rankOf = ({ level }: { level: string }) => Math.min(3, levels.indexOf(toLevel(level)));
+
+// sparkKind is the colour of the course of some lines.
+export const sparkKind = (of: { level: string }) => (['e', 'e', 'w', 'i'] as const)[rankOf(of)];
+
 export const levelOfLabels = (l: Labels): Level => toLevel(l.detected_level || l.level || l.severity);
 
 export const levelOf = (e: Entry): Level => {

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { Icon } from '../icons/icon';
-import { toLevel } from '../level';
+import { sparkKind, toLevel } from '../level';
 import { isMetric, logPart } from '../logql';
 import { Axis, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
@@ -28,8 +28,6 @@ function figure(r: Row, n: number): string {
   if (r.logql.includes('bytes(')) return bytes(n);
   return number(n) + (/_ms$/.test(r.name) ? ' ms' : '');
 }
-
-const colour = (r: Row) => { const l = toLevel(r.level); return l === 'error' || l === 'critical' ? 'e' : l === 'warn' ? 'w' : 'i'; };
 
 // What says what a row is about: a text with its places for values, or a field with its value.
 function What({ row }: { row: Row }) {
@@ -71,9 +69,9 @@ function Figures({ row: r, scale }: { row: Row; scale: number }) {
   const shares = `${percent(r.now)} of the lines now, ${percent(r.other)} before`;
   return (
     <>
-      <td class="pairs"><span class={`vs ${colour(r)}`} role="img" aria-label={shares} title={shares}><i style={{ width: `${(100 * r.lines) / most}%` }} /><i style={{ width: `${(100 * expected) / most}%` }} /></span></td>
+      <td class="pairs"><span class={`vs ${sparkKind(r)}`} role="img" aria-label={shares} title={shares}><i style={{ width: `${(100 * r.lines) / most}%` }} /><i style={{ width: `${(100 * expected) / most}%` }} /></span></td>
       <td class={`num${hasStopped(r) ? ' up' : ''}`}>{hasStopped(r) && r.lines === 0 ? 'gone' : r.lines < 10 ? linesText(r.lines) : count(r.lines)}</td>
-      <td class={`num ${isNew(r) ? (colour(r) === 'i' ? 'fresh' : 'up') : ''}`} title={`${linesText(r.otherLines)} in the baseline`}>{isNew(r) ? 'new' : r.change === 'similar' ? 'similar' : equal ? count(r.otherLines) : `≈ ${expected < 10 ? number(Number(expected.toPrecision(1))) : count(Math.round(expected))}`}</td>
+      <td class={`num ${isNew(r) ? (sparkKind(r) === 'i' ? 'fresh' : 'up') : ''}`} title={`${linesText(r.otherLines)} in the baseline`}>{isNew(r) ? 'new' : r.change === 'similar' ? 'similar' : equal ? count(r.otherLines) : `≈ ${expected < 10 ? number(Number(expected.toPrecision(1))) : count(Math.round(expected))}`}</td>
     </>
   );
 }
@@ -136,7 +134,7 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
                 {i === mostFolded - 1 && all.length > mostFolded && <button type="button" class="others" aria-expanded={!!open[r.service]} onClick={() => setOpen({ ...open, [r.service]: !open[r.service] })}>{open[r.service] ? 'Show less' : `Show ${all.length - mostFolded} more in ${r.service}`}</button>}
                 {logPart(r.logql) && (r.kind !== 'number' || isMetric(r.logql)) && <span class="acts">{without(asked.query, r) && <button type="button" class="b tiny quiet" aria-label="Exclude these lines" title="Compare again without these lines" onClick={() => again(without(asked.query, r))}><Icon name="equal-not" /></button>}<button type="button" class="b tiny quiet" aria-label="Show as chart" title="Show as chart" onClick={() => find(r.kind === 'number' && !r.tail ? r.logql : `sum(count_over_time(${logPart((r.tail ?? r).logql)} [$__auto]))`)}><Icon name="chart-column" /></button></span>}
               </td>
-              <td class="course"><Spark values={r.course} kind={colour(r)} label="over time" /></td>
+              <td class="course"><Spark values={r.course} kind={sparkKind(r)} label="over time" /></td>
               <Figures row={r} scale={scaleOf(r.earlier)} />
             </tr>
           )))}

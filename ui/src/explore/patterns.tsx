@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { json, ns } from '../api';
 import { Icon } from '../icons/icon';
 import { later } from '../later';
-import { toLevel } from '../level';
+import { rankOf, sparkKind, toLevel } from '../level';
 import { Axis, Notice, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
 import { spanText } from '../span';
@@ -73,9 +73,6 @@ export function patternsText({ rows, sampled }: Found, start: number, end: numbe
   const compared = isCompared(rows) ? `, compared with the previous ${spanText(end - start)}` : '';
   return `${plural(rows.length, 'pattern')}${sampled ? ' in a sample' : ''}${compared}`;
 }
-
-const rank: Record<string, number> = { critical: 0, error: 1, warn: 2 };
-const rankOf = (r: Row) => rank[toLevel(r.level)] ?? 3;
 
 // orders sort the rows. The store's order, by lines, decides between equal rows.
 const orders = {
@@ -173,7 +170,7 @@ export function Patterns({ found, start, end, show, acts }: Props) {
           </div>
         </td>
         <td>
-          <Spark values={course(r)} kind={(['e', 'e', 'w', 'i'] as const)[rankOf(r)]} label="Lines over time" />
+          <Spark values={course(r)} kind={sparkKind(r)} label="Lines over time" />
         </td>
         <td class="num">
           <button type="button" class="lines" aria-label={`Show ${plural(r.lines, 'line')}: ${name}`} onClick={list}>

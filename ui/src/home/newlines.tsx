@@ -5,13 +5,13 @@ import { type Compared, openChanged } from '../changed/open';
 import { PatternText } from '../changed/pattern';
 import { instant, nowFrom, readChanged } from '../changed/read';
 import { Icon } from '../icons/icon';
-import { type Level, toLevel } from '../level';
+import { type Level, rankOf, sparkKind, toLevel } from '../level';
 import { Spark } from '../parts';
 import { continued } from '../search/refine';
 import { labelTerm } from '../search/write';
 import { clockText, spanText } from '../span';
 import { local, type Range } from '../time';
-import { count, plural } from '../units';
+import { plural } from '../units';
 import { address } from '../url';
 import { useKeptFocus } from './refresh';
 import { inScope, scopeSelector } from './scope';
@@ -42,11 +42,6 @@ export const noneFound: Found = { lines: [], unlisted: 0, sampled: false, warnin
 
 // mostFolded is how many kinds the list shows until it is unfolded.
 const mostFolded = 6;
-
-const sparkKinds: Partial<Record<Level, 'e' | 'w'>> = { critical: 'e', error: 'e', warn: 'w' };
-
-const ranks: Partial<Record<Level, number>> = { critical: 0, error: 1, warn: 2 };
-const rankOf = (line: NewLine) => ranks[line.level] ?? 3;
 
 // timesOf returns the ranges that are compared. If the comparison range has no lines, as in a young store, the first
 // quarter of the time that has lines stands in for it.
@@ -120,7 +115,7 @@ export function NewLines({ found, seen, range, other }: Props) {
   useKeptFocus();
   const { lines, unlisted } = found ?? noneFound;
   // Beside ongoing trouble, what has ended comes last. Otherwise the order of time tells the story best.
-  const isTrouble = (l: NewLine) => l.level in ranks;
+  const isTrouble = (l: NewLine) => rankOf(l) < 3;
   const goesOn = lines.some((l) => isTrouble(l) && l.state === 'ongoing');
   const over = (l: NewLine) => Number(goesOn && l.state === 'ended');
   const ranked = lines.toSorted((a, b) => Number(isTrouble(b)) - Number(isTrouble(a)) || over(a) - over(b));
@@ -157,13 +152,12 @@ export function NewLines({ found, seen, range, other }: Props) {
           <PatternText text={l.text} />
         </code>
         <span class="trend">
-          {l.course.length > 0 && <Spark values={l.course} kind={sparkKinds[l.level] ?? 'i'} label="over time" />}
+          {l.course.length > 0 && <Spark values={l.course} kind={sparkKind(l)} label="over time" />}
         </span>
         <span class="num">{l.lines > 0 && plural(l.lines, 'line')}</span>
       </a>
     </li>
   );
-  const moreText = (n: number) => `${count(n)} more new ${n === 1 ? 'pattern' : 'patterns'}`;
   return (
     <section>
       <header>
@@ -182,7 +176,7 @@ export function NewLines({ found, seen, range, other }: Props) {
           <li key="more">
             <button type="button" class="else" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>
               <Icon name={unfolded ? 'chevron-down' : 'chevron-right'} />
-              {moreText(more.length + unlisted)}
+              {plural(more.length + unlisted, 'more new pattern')}
             </button>
           </li>
         )}

@@ -1,12 +1,12 @@
-import { type Entry, json, ns, queryRange, type Series } from '../../api';
+import { type Entry, queryRange } from '../../api';
 import { Icon } from '../../icons/icon';
-import { levelOf } from '../../level';
+import { levelOf, sparkKind } from '../../level';
 import { Spark } from '../../parts';
 import { local, niceStep, nsToMs } from '../../time';
 import { count } from '../../units';
 import { rise } from '../charts/rise';
 import { useLoad } from '../load';
-import { whole } from '../table/groups';
+import { loadNumber, whole } from '../table/groups';
 import { likeQuery } from './like';
 
 const day = 86400e3;
@@ -18,34 +18,25 @@ async function loadLikeness(query: string, anyError: string, start: number, end:
   const oneLine = async (from: number, to: number, direction: string) =>
     (await queryRange({ query, start: from, end: to, limit: 1, direction }, 'Source=ui', signal)).entries.at(0);
   const counted = (to: number, lines = query) => `sum(count_over_time(${lines} ${whole({ start, end: to })}))`;
-  type Answer = { data: { result: (Series & { value?: [number, string] })[] } };
-  const ask = (path: string, params: Record<string, string | number>) =>
-    json<Answer>(`/loki/api/v1/${path}`, params, signal, 'Source=ui').then((answer) => answer.data.result[0]);
-  const [steps, total, oldest, earlier, wider] = await Promise.all([
-    ask('query_range', {
-      query: counted(start + step),
-      start: ns(start + step),
-      end: ns(end + step),
-      step: step / 1e3,
-    }),
-    ask('query', { query: counted(end), time: ns(end) }),
+  const total = async (lines: string) => (await loadNumber(counted(end, lines), { start, end }, signal)) || 0;
+  const steps = { query: counted(start + step), start: start + step, end: end + step, step: `${step / 1e3}` };
+  const [{ series }, lines, oldest, earlier, withMessage] = await Promise.all([
+    queryRange(steps, 'Source=ui', signal),
+    total(query),
     oneLine(start, end, 'forward'),
     oneLine(start - day, start, 'backward'),
-    anyError === query ? undefined : ask('query', { query: counted(end, anyError), time: ns(end) }),
+    anyError === query ? 0 : total(anyError),
   ]);
   const course = new Array<number>(Math.ceil((end - start) / step)).fill(0);
-  for (const [t, lines] of steps?.values ?? []) {
+  for (const [t, lines] of series[0]?.values ?? []) {
     const i = Math.max(0, Math.round((t * 1e3 - start) / step) - 1);
     if (i < course.length) course[i] += Number(lines);
   }
   const bars = course.map((error, i) => ({ start: start + i * step, end: start + (i + 1) * step, counts: { error } }));
   const rose = earlier ? rise(bars)?.onset : undefined;
   const first = earlier ? rose && (await oneLine(rose, end, 'forward')) : oldest;
-  const [lines, withMessage] = [total, wider].map((answer) => Number(answer?.value?.[1] ?? 0));
   return { course, lines, withMessage, oldest, earlier, first };
 }
-
-const colours: Record<string, 'e' | 'w'> = { error: 'e', critical: 'e', warn: 'w' };
 
 interface Props {
   entry: Entry;
@@ -95,7 +86,11 @@ export function Likeness({ entry, start, end, goTo, widen }: Props) {
           {!found.earlier ? 'First occurrence' : found.first ? 'Start of spike' : 'Show earlier'}
         </button>
       )}
-      <Spark values={found?.course ?? [0]} kind={colours[levelOf(entry)] ?? 'i'} label="Similar lines over time" />
+      <Spark
+        values={found?.course ?? [0]}
+        kind={sparkKind({ level: levelOf(entry) })}
+        label="Similar lines over time"
+      />
     </section>
   );
 }

@@ -2,15 +2,16 @@
 import { type Cell, type Column, searchTable, type Times } from '../../api';
 import { logPart } from '../../logql';
 import { groupFilter, seriesGroups } from '../../search/pipes';
-import { type Search, withPipes } from '../../search/refine';
+import { continued, type Search, withPipes } from '../../search/refine';
 import { labelTerm, nameText } from '../../search/write';
 import { unitNamed } from '../charts/measure';
 import { counted, loadNumber } from './groups';
 
-// linesOfRow returns a search if that finds exactly the lines, and else LogQL. A term may find more, because a line
+// linesOfRow adds terms to the search if they find exactly the lines, and else stages. A term may find more, because a line
 // counts under its first value only, but matches each of its values. So both are counted. columns are those of a
 // histogram.
-export async function linesOfRow({ terms, pipes, staged }: Search, row: Cell[], times: Times, columns: Column[] = []) {
+export async function linesOfRow(source: Search, row: Cell[], times: Times, columns: Column[] = []) {
+  const { terms, pipes, staged } = source;
   const { histogram, count } = pipes!;
   const groups = seriesGroups(pipes);
   const unit = columns[0]?.unit.endsWith('seconds') ? unitNamed(columns[0].unit) : '';
@@ -32,5 +33,5 @@ export async function linesOfRow({ terms, pipes, staged }: Search, row: Cell[], 
     ([{ rows }, lines]) => rows[0][0] === (lines || 0),
     () => false,
   );
-  return agrees ? search : exact;
+  return agrees ? search : continued(source, exact);
 }
