@@ -141,7 +141,7 @@ offers('patterns', 100, async (check) => {
   for (const query of services) {
     const { data, sampled } = await page.json('/loki/api/v1/patterns', { query, ...range, step: 60, compare: 'true' });
     for (const row of some(data, 60)) {
-      const click = page.patternQuery(query, row, data);
+      const click = await logqlOf(page.withPipes([query, row.selection.stages]));
       check(await countOf(click), sampled ? 1 : row.samples.reduce((sum, [, n]) => sum + n, 0), click);
     }
   }

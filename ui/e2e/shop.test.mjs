@@ -35,7 +35,8 @@ test('the first page names the cause, and one click shows its records', async ()
 });
 
 test('"First occurrence" opens the oldest record of that error', async () => {
-  const query = new URLSearchParams(page.url().split('?')[1]).get('q');
+  const q = new URLSearchParams(page.url().split('?')[1]).get('q');
+  const { logql: query } = await (await fetch(`${store}/logstore/api/v1/search?${new URLSearchParams({ q })}`)).json();
   const params = new URLSearchParams({ query, direction: 'forward', limit: 1 });
   const { data } = await (await fetch(`${store}/loki/api/v1/query_range?${params}`)).json();
   const [oldest] = data.result[0].values[0];

@@ -5,7 +5,7 @@ export { filterValue } from '../../src/explore/fields/clicks';
 export { namesOf, valueOf } from '../../src/explore/fields/fields';
 export { countValues } from '../../src/explore/fields/values';
 export { itemsOf } from '../../src/explore/lines/values';
-export { patternQuery } from '../../src/explore/patternquery';
 export { counted, loadNumber } from '../../src/explore/table/groups';
 export { logPart } from '../../src/logql';
+export { withPipes } from '../../src/search/refine';
 export * from '../../src/search/write';

@@ -49,7 +49,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
   const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
   // An exception that does not stand before the frames is repeated on top.
   const thrown = exceptionsOf(entry).filter((line) => !text.slice(0, frames).includes(line));
-  // Only the patterns tell whether a word varies, so that choice comes when they do.
+  // Only the patterns tell whether a word varies, so that choice comes late. It moves no other: a phone's menu grows upwards.
   const { at = -1 } = menu ?? {}, { rows = [] } = usePatterns({ start, end }, at < 0 ? '' : logPart(acts.query) ?? '');
   const varying = menu && at >= 0 && wildcardAt(rows, entry, text, at, at + menu.title.length);
   return (
@@ -69,7 +69,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
       <details class="sent"><summary><Icon name="chevron-right" />Raw line<span class="num quiet">{bytes(new TextEncoder().encode(entry.line).length)}</span></summary>
         <pre>{plain(entry.line).slice(0, long)}{entry.line.length > long && '\n…'}</pre>
       </details>
-      {menu && <Menu menu={varying ? { ...menu, choices: [...menu.choices, { icon: 'table-2', ...valuesChoice(...varying, acts) }] } : menu} close={() => setMenu(null)} />}
+      {menu && <Menu menu={varying ? { ...menu, choices: menu.choices.toSpliced(innerWidth > 760 ? Infinity : 0, 0, { icon: 'table-2', ...valuesChoice(...varying, acts) }) } : menu} close={() => setMenu(null)} />}
     </Panel>
   );
 }
