@@ -21,7 +21,7 @@ type patternItem struct {
 	Services []string   `json:"services,omitempty"`
 	Previous int64      `json:"previous_lines,omitempty"`
 	Query    string     `json:"query,omitempty"`
-	// Selection has the parts of Query, which the page adds to a search. A query with a subsearch is too long to repeat.
+	// Selection has the parts of Query for the page, because a query with a subsearch is too long to repeat.
 	Selection *patterns.Selection `json:"selection,omitempty"`
 	Wildcards []patterns.Wildcard `json:"wildcards,omitempty"`
 }
