@@ -269,6 +269,10 @@ def tables_load(run: Run, args: argparse.Namespace) -> None:
     for switch, name, search in (
         ("wanted-part", "top routes", "service_name:proxy | top 3 route"),
         ("select-top column-keys flat-groups", "top of many users", "service_name:api | top 10 user"),
+        ("parser-builds", "top of many users", "service_name:api | top 10 user"),
+        ("select-first", "top users with errors", "service_name:api level>=error | top 10 user"),
+        ("parsed-labels", "sizes after a pattern",
+         '{service_name="proxy"} | pattern `<_>] "<verb> <_>" <_> <size> <_>` | stats count(), sum(size) by verb'),
         ("list-filter", "whole requests", "*:in(service_name:api level>=error | fields request_id) | stats count()"),
     ):
         measure(store, "tables", switch, {name: functools.partial(ask, search)}, cold=True)

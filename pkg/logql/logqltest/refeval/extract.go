@@ -3,6 +3,7 @@ package refeval
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,10 +21,12 @@ func (l *Line) extractField(st *syntax.Extract) {
 	values := l.valuesOf(&name)
 	if name.IsDuration() && st.Convert != "" {
 		values = l.durationFor(st)
+	} else if label := l.Labels[name.Label]; st.LabelsFirst && label != "" && slices.Contains(l.staged, name.Label) {
+		values = nonEmpty(label)
 	}
 	if len(values) > 0 {
 		if text := convertField(st, values); text != "" {
-			l.set(st.Label, text)
+			l.set(st.Label, strings.ToValidUTF8(text, ""))
 		}
 	}
 }

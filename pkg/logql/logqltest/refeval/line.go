@@ -28,6 +28,8 @@ type Line struct {
 	entry *Entry
 	// own are the labels of the stream and of structured metadata that were not removed.
 	own map[string]bool
+	// staged are the names of the labels that stages have set.
+	staged []string
 	// Unsure is set for invalid JSON: the documentation does not say which fields before the error count.
 	Unsure bool
 	// handled is set if a filter has looked at the error that the line has.
@@ -69,6 +71,7 @@ func Run(stages []syntax.Stage, e *Entry) (*Line, bool) {
 
 // set sets a label. An empty value removes it.
 func (l *Line) set(name, value string) {
+	l.staged = append(l.staged, name)
 	if l.Labels[name] = value; value == "" {
 		l.drop(name)
 	}
