@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -73,23 +74,30 @@ func hideNames(s string) string {
 	defer locations.mu.RUnlock()
 	for _, name := range locations.names {
 		kind, _, _ := strings.Cut(name, " ")
-		s = replaceWhole(s, name, kind+" "+Hidden, "/")
+		s = replaceWhole(s, name, kind+" "+Hidden, func(_, after string) bool { return strings.HasPrefix(after, "/") })
 	}
 	return s
 }
 
-// hideValues spares routes, because /loki is a common directory, too.
+// opensLabelValue matches the text before the value of a label or a matcher.
+var opensLabelValue = regexp.MustCompile("[=~] ?[\"`]$")
+
+// hideValues spares routes, because /loki is a common directory, too. It also spares the values of labels, which are
+// the client's own: its files may lie in /data, as those of the store do.
 func hideValues(s string) string {
+	spares := func(before, after string) bool {
+		return strings.HasPrefix(after, "/api/") || opensLabelValue.MatchString(before)
+	}
 	locations.mu.RLock()
 	defer locations.mu.RUnlock()
 	for _, value := range locations.values {
-		s = replaceWhole(s, value, Hidden, "/api/")
+		s = replaceWhole(s, value, Hidden, spares)
 	}
 	return s
 }
 
-// replaceWhole replaces value in s, unless it is part of a longer name or is followed by unlessBefore.
-func replaceWhole(s, value, replacement, unlessBefore string) string {
+// replaceWhole replaces value in s, unless it is part of a longer name or the text around it spares it.
+func replaceWhole(s, value, replacement string, spares func(before, after string) bool) string {
 	inName := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '_' }
 	var b strings.Builder
 	for {
@@ -100,7 +108,7 @@ func replaceWhole(s, value, replacement, unlessBefore string) string {
 		}
 		next := strings.TrimPrefix(after, ".") // A full stop ends a name, but an extension does not.
 		isPart := strings.TrimRightFunc(before, inName) != before || strings.TrimLeftFunc(next, inName) != next
-		if isPart || strings.HasPrefix(after, unlessBefore) {
+		if isPart || spares(before, after) {
 			b.WriteString(value)
 		} else {
 			b.WriteString(replacement)

@@ -52,6 +52,7 @@ func TestLocations(t *testing.T) {
 	for _, text := range []string{
 		"HTTP 503: the logs of /v1/logs have no data in memory", "send the data to /loki/api/v1/push",
 		"acme-10, my-acme-1 and acme-1.yaml", "/lokidata and /var/loki", `the group "s3 alerts" of a / b`,
+		`duplicate series {filename="/loki/app.log", mount="/srv/wal"}`, "in {bucket=~`acme-1`}",
 	} {
 		f(text, text)
 	}
