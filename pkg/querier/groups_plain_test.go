@@ -26,7 +26,10 @@ func TestManyGroupsAgainstPlain(t *testing.T) {
 		w := newWorld(t, 2, func(l *limits.Limits, _ *querier.Config, d *querier.Deps) {
 			inTopology(d, seed/3)
 			l.TSDBMaxBytesPerShard, l.MaxQuerySeries = 1, 0
-			l.SplitInstantMetricQueriesByInterval = []time.Duration{0, 0, 25 * time.Second}[s.IntN(3)]
+			l.SplitInstantMetricQueriesByInterval = []time.Duration{0, 7, 20}[s.IntN(3)] * time.Second
+			if seed%4 > 0 {
+				d.Caches.Instant = nil // Cached slices are series.
+			}
 			call := d.Peers.Call
 			d.Peers.Call = func(ctx context.Context, member string, req []byte) ([]byte, error) {
 				if seed%3 == 0 && member == "member-0" && req[flagsAt]&flagGroups != 0 {
