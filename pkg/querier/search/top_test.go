@@ -101,8 +101,8 @@ func TestTableCountsItsMemory(t *testing.T) {
 		return err
 	}
 	require.NoError(t, run("* | top 10 user", 100))
-	require.ErrorIs(t, run("* | top 10 user", 40), membudget.ErrTooLarge, "keys are counted")
-	require.ErrorIs(t, run("* | stats count() by user", 100), membudget.ErrTooLarge, "rows are counted")
+	require.ErrorIs(t, run("* | top 10 user", 40), engine.ErrMaxMemory, "keys are counted")
+	require.ErrorIs(t, run("* | stats count() by user", 100), engine.ErrMaxMemory, "rows are counted")
 	require.NoError(t, run("* | stats count() by user", 200))
 }
 
