@@ -24,7 +24,7 @@ func TestManyGroupsAgainstPlain(t *testing.T) {
 		described.FieldBytes = []int{0, 1 << 20, 1 << 20}[s.IntN(3)]
 		entries, rounds := 320, 8
 		if seed%16 == 7 && !testing.Short() {
-			entries, rounds = 4000, 3
+			entries, rounds = 3500, 4
 		}
 		src := enginetest.New(enginetest.Options{BlockEntries: 50 + s.IntN(entries/8), Described: &described})
 		all := s.Entries(entries, sceneBegin)
@@ -32,8 +32,12 @@ func TestManyGroupsAgainstPlain(t *testing.T) {
 			src.Add(e.Stream, e.Entry)
 		}
 
-		for range rounds {
-			p, err := s.Params(sceneBegin)
+		for round := range rounds {
+			draw := s.Params
+			if round == 0 {
+				draw = s.AllUsers
+			}
+			p, err := draw(sceneBegin)
 			require.NoError(t, err, p.Text)
 			where := fmt.Sprintf("the groups differ: GROUP_SEED=%d: %s, instant %v", seed, p.Text, p.Instant)
 			queries++

@@ -136,7 +136,15 @@ func (s GroupScene) groups() string {
 	), s.lines(), by)
 }
 
-// Params returns a query over the minute after begin. Most are instant queries.
+// AllUsers returns the instant query that has a group for each user of the minute after begin.
+func (s GroupScene) AllUsers(begin int64) (p Params, err error) {
+	p.Text = `sum by (user) (count_over_time({app="a"} | ` + s.parser + " | drop __error__, __error_details__ [1m]))"
+	p.End, p.Instant = begin+int64(time.Minute), true
+	p.Expr, err = syntax.Parse(p.Text)
+	return p, err
+}
+
+// Params returns a random query over the minute after begin. Most are instant queries.
 func (s GroupScene) Params(begin int64) (p Params, err error) {
 	p.Text = s.groups()
 	for range s.IntN(3) {
