@@ -181,6 +181,8 @@ test('a chart by time has the cells of its table, also when it is saved or copie
   await page.getByRole('heading', { name: 'count() per 10 minutes' }).waitFor();
   const figures = await page.locator('.values td').allTextContents();
   assert.deepEqual([figures[1], figures[3]], ['0', `${Math.max(...cells)}`]);
+  await choose('Group by', 'customer');
+  await page.getByRole('heading', { name: 'count() by customer per 10 minutes' }).waitFor();
   await button('Panel').click();
   await button('Copied').waitFor();
   const [target] = JSON.parse(await page.evaluate(() => navigator.clipboard.readText())).targets;

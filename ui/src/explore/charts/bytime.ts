@@ -18,6 +18,9 @@ export function intervalOf(search: Search | null, { start, end }: Times): number
   return end - start > mostIntervals * interval ? 0 : interval;
 }
 
+// mostSeries bounds the memory of a chart, which fills each series with zeros. The groups with the highest peaks stay.
+const mostSeries = 500;
+
 // loadByTime returns a series for each group of a table, with a point at the start of each interval.
 export async function loadByTime(search: Search, column: Figure, times: Times, signal: AbortSignal, tags?: string) {
   const q = withStats(search, { figures: [column], steps: sortedBy([], column.name, true) });
@@ -35,5 +38,6 @@ export async function loadByTime(search: Search, column: Figure, times: Times, s
   }
   const series = [...found.values()].filter(({ values }) => values.sort((a, b) => a[0] - b[0]).length);
   if (cut) warnings.push(`The chart shows only the ${rows.length} highest values.`);
+  if (series.splice(mostSeries).length) warnings.push(`The chart shows only the top ${mostSeries} groups.`);
   return { kind: 'series' as const, entries: [], series, stats: {}, warnings };
 }

@@ -1,5 +1,5 @@
 import { Icon } from '../../icons/icon';
-import { chartable, chosen, figure, statsOf, withStats } from '../../search/pipes';
+import { chartable, chosen, figure, groupText, statsOf, withStats } from '../../search/pipes';
 import type { Search } from '../../search/refine';
 import { param } from '../../url';
 import type { Asked } from '../asked';
@@ -38,10 +38,15 @@ export function Controls({ asked, search, fields, run }: Props) {
     };
     run(withStats(search, change), { column: next.name });
   };
+  // Another split keeps the interval.
+  const byTime = search?.pipes?.groups.filter(({ label }) => !label).map(groupText) ?? [];
   const split = (field: Field | null) =>
     run(
       search
-        ? withStats({ ...search, terms: reading(search.terms, field) }, { by: field ? [pipeName(field)] : [] })
+        ? withStats(
+            { ...search, terms: reading(search.terms, field) },
+            { by: [...byTime, ...(field ? [pipeName(field)] : [])] },
+          )
         : splitBy(asked, field),
     );
   return (
