@@ -1,6 +1,6 @@
 // The HTTP API of the store, as the page uses it. Paths are Loki's, and logstore's own under /logstore/.
 import { ns } from './instants';
-import { zoneName } from './zone';
+import { zoneOffsets } from './zone';
 
 // base is the path prefix under which the server stands: the page itself is at <base>/ui/.
 export const base = location.pathname.replace(/\/ui(\/.*)?$/, '');
@@ -14,6 +14,9 @@ export interface Meaning {
   message?: string;
   message_field?: string;
   title?: string;
+  // header stands before the message, and before_fields before the whole of a line in JSON or logfmt.
+  header?: { text: string; source?: string };
+  before_fields?: string;
   // level is what a stored level such as 50 or E means.
   level?: string;
   // An exception without fields is in the message.
@@ -191,7 +194,7 @@ export interface Table { columns: Column[]; rows: Cell[][]; groups: number; inte
 
 // searchTable runs a search with its pipes.
 export async function searchTable(params: Params, { start, end }: Times, signal?: AbortSignal, tags = 'Source=ui'): Promise<Table> {
-  const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end), tz: zoneName(), lookups: 'false' }, { signal, headers: lineHeaders(tags) });
+  const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end), tz: zoneOffsets(start, end), lookups: 'false' }, { signal, headers: lineHeaders(tags) });
   const { lines = [], ...found } = await res.json();
   const entries = (lines as Parameters<typeof flatten>[0]).flatMap((line) => flatten([line], true));
   return { columns: [], rows: [], groups: 0, warnings: [], ...found, entries: entries.map((entry, i) => ({ ...entry, id: `${entry.ts}#${i}` })) };

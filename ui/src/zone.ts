@@ -25,9 +25,6 @@ let offsets = new Map<number, number>();
 // zone is the name of the chosen zone; it is empty for the browser's.
 export const zone = () => chosen;
 
-// zoneName is the zone for the store. A browser that does not know its own has a name that the store would refuse.
-export const zoneName = () => chosen || known(own);
-
 export function setZone(name: string) {
   chosen = known(name);
   offsets = new Map();

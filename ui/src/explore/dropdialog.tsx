@@ -65,8 +65,8 @@ export function DropDialog({ query, row, rows, sampled, start, end, show, close 
     const more = !sampled && saving.lines > row.lines;
     return (
       <>
-        In this time range of {spanText(end - start)}, the rule would have saved <strong>{bytes(saving.bytes)}</strong>{' '}
-        in {plural(saving.lines, 'line')}, before compression.
+        In the selected {spanText(end - start)}, the rule would have saved <strong>{bytes(saving.bytes)}</strong> in{' '}
+        {plural(saving.lines, 'line')}, before compression.
         {more &&
           ` The pattern itself matches only ${plural(row.lines, 'line')}, so check what else the rule would drop.`}
         {features?.restricted && ' The rule also drops lines of streams that you cannot access.'}

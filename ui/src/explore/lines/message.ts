@@ -4,7 +4,7 @@ import { toLevel } from '../../level';
 import { fieldsIn, fieldsOf, type Fields } from '../fields/fields';
 import { plain } from './ansi';
 
-export const meaningOf = (e: Entry): Meaning & { header?: { text: string; source?: string }; before_fields?: string } => e.meta.meaning ?? {};
+export const meaningOf = (e: Entry): Meaning => e.meta.meaning ?? {};
 
 // headerOf returns where the message begins in a text without colours, and what the header says about its writer.
 export function headerOf(text: string, e: Entry): { from: number; source?: string } {
