@@ -55,11 +55,15 @@ func TestManyRowsAgainstPlain(t *testing.T) {
 		users := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
 			return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
 		})
-		ranking := s.table("* | stats count() by user | sort count desc | limit 300")
-		require.Equal(t, len(users), ranking.Groups)
-		require.Len(t, ranking.Rows, 300)
-		for i, row := range ranking.Rows {
-			require.Equal(t, Row{Group: users[i : i+1], Figures: []float64{counts[users[i]]}}, row, "seed %d", seed)
+		// A repeated query finds the columns that the first one has built.
+		for _, lines := range slices.Repeat([]string{"*", "* | json", "* | regexp `user\":\"(?P<user>\\w*)`"}, 2) {
+			ranking := s.table(lines + " | stats count() by user | sort count desc | limit 300")
+			require.Equal(t, len(users), ranking.Groups, lines)
+			require.Len(t, ranking.Rows, 300)
+			for i, row := range ranking.Rows {
+				want := Row{Group: users[i : i+1], Figures: []float64{counts[users[i]]}}
+				require.Equal(t, want, row, "seed %d: %s", seed, lines)
+			}
 		}
 
 		for _, text := range []string{
