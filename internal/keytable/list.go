@@ -18,7 +18,8 @@ func (l *List[T]) At(i int) *T { return &l.pages[uint(i)/pageSize][uint(i)%pageS
 // Append adds an item.
 func (l *List[T]) Append(v T) {
 	if l.n%pageSize == 0 {
-		l.pages = append(l.pages, make([]T, 0, min(l.n, pageSize))) // The first page starts empty: most lists are short.
+		// The first page starts empty, since most lists are short.
+		l.pages = append(l.pages, make([]T, 0, min(l.n, pageSize)))
 	}
 	last := &l.pages[len(l.pages)-1]
 	*last = append(*last, v)

@@ -96,6 +96,13 @@ func BenchmarkManyGroups(b *testing.B) {
 				e = &newColumnAsker().engine
 			}
 			b.Run(bench.name+"/"+from, func(b *testing.B) {
+				for range 2 { // These runs seal the chunks, and build the columns.
+					_, err := e.Run(b.Context(), src, req, engine.Limits{})
+					require.NoError(b, err)
+				}
+				if e.Columns != nil {
+					e.Columns.Wait()
+				}
 				b.ReportAllocs()
 				for b.Loop() {
 					_, err := e.Run(b.Context(), src, req, engine.Limits{})
