@@ -200,7 +200,8 @@ func (s *selector) rule(excluded []int, service, level *labels.Matcher) string {
 }
 
 // exclusion negates the selection. Line filters cannot be joined by "or", so a label marks the lines of a pattern that
-// needs more than one filter. A regular expression takes the first alternative that matches.
+// needs more than one filter. A regular expression takes the first alternative that matches. The web page turns these
+// stages into a line filter for a drop rule (ui/src/explore/droprule.ts).
 func (s *selector) exclusion(excluded []int, matchers ...*labels.Matcher) string {
 	own := s.all[s.index].narrowest()
 	kept := []string{`in_pattern=""`}
@@ -218,7 +219,8 @@ func (s *selector) exclusion(excluded []int, matchers ...*labels.Matcher) string
 		expr.WriteString(expressionOf(s.all[i].narrowest()) + "|")
 	}
 	whole := "(?s)^(?:" + expr.String() + "(?P<in_pattern>" + expressionOf(own) + "))$"
-	return regexpStage(whole) + " | " + strings.Join(kept, " or ") + " | drop in_pattern"
+	// After "drop in_pattern", an appended filter != or !~ would be read as a condition of that stage.
+	return regexpStage(whole) + " | " + strings.Join(kept, " or ") + ` | label_format in_pattern=""`
 }
 
 // expressionOf returns a regular expression for the whole lines that the filter |> with a pattern finds.

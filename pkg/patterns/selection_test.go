@@ -85,6 +85,7 @@ func TestSelectionsHaveTheLinesOfTheirPatterns(t *testing.T) {
 			require.Equal(t, p.Lines(), s.counts(t, own.String(), "")[""], own.String())
 			if p.Text != "<_>" {
 				require.Equal(t, total-p.Lines(), s.counts(t, query+" "+p.Selection.Exclusion, "")[""], name)
+				require.Empty(t, s.counts(t, query+" "+p.Selection.Exclusion+" !~ `(?s).*`", ""), "a later filter acts")
 			}
 		}
 	}

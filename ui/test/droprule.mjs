@@ -27,3 +27,13 @@ test('a drop rule is YAML', () => {
   assert.equal(rule, `${want.join('\n')}\n    action: drop\n`);
   assert.match(ruleOf('`\n\x85`', kind(''), 'fake'), /match: "`\\n\\u0085`"\n {4}action/);
 });
+
+test('a rule spares the lines of an excluded pattern', () => {
+  const kind = { services: [], selection: { rule: '|> "<_>b"' } };
+  const exclusion =
+    '| regexp `(?s)^(?:.*a b c|(?P<in_pattern>.*a .+))$` | in_pattern="" or detected_level!="info" | label_format in_pattern=""';
+  assert.equal(
+    matchOf(`{app="x"} ${exclusion} | pod="p"`, kind, [kind]),
+    '{app="x"} !~ `(?s)^.*a .+$` | pod="p" |> "<_>b"',
+  );
+});
