@@ -17,12 +17,15 @@ type Header struct {
 
 var (
 	// headerID matches the ID of a trace or a span in a header.
-	headerID = regexp.MustCompile(`\b(?i:(?:trace|span)[_.-]?id)(?:=|: ?)[\w-]*,? ?|\b[0-9a-f]{32}(?:[,-][0-9a-f]{16})?\b`)
+	headerID = regexp.MustCompile(
+		`\b(?i:(?:trace|span)[_.-]?id)(?:=|: ?)[\w-]*,? ?|\b[0-9a-f]{32}(?:[,-][0-9a-f]{16})?\b`)
 	// bracketPadding matches an opening bracket with its padding, or with what a removed time has left behind it.
 	bracketPadding = regexp.MustCompile(`\[[:\s]+`)
 	// headerField matches a field of a header, which may have blanks within its brackets.
 	headerField = regexp.MustCompile(`\[[^\]]*\]|[^\s|][^\s|\]]*\]?`)
 )
+
+const statusDigits = 3
 
 // fieldPunctuation is what surrounds and separates the fields of a header.
 const fieldPunctuation = "[]()<>-:,; "
@@ -52,6 +55,10 @@ func (e *Entry) Header(shown logline.Level) Header {
 	var kept []string
 	for _, field := range headerField.FindAllString(rest, -1) {
 		word := strings.Trim(field, fieldPunctuation)
+		// An access log such as Gin's has the request's status there, which must keep its place.
+		if len(word) == statusDigits && word == e.Request().Status {
+			return Header{}
+		}
 		level := logline.LevelOfName(bytesOf(word))
 		isShown := level != logline.NoLevel && level.Class() == shown.Class()
 		if word != "" && !isShown {

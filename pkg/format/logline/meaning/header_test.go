@@ -22,6 +22,8 @@ func TestHeader(t *testing.T) {
 	const day, trace, span = "2026-03-17 14:05:09", "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 	f("[Sat Mar 14 08:00:00.208965 2026] [php:error] [pid 7] [client 192.0.2.13:34051] no cart",
 		"no cart", "[php:error] [pid 7] [client 192.0.2.13:34051]")
+	const gin = `[GIN] 2026/03/17 - 14:05:12 | 502 |  2.02s |  10.0.0.7 | POST     "/checkout"`
+	f(gin, gin, "")
 	f("14-Mar-2026 08:00:00.123 SEVERE [exec-1] no cart", "no cart", "[exec-1]")
 	f("Mar  7 14:05:09 web1 CRON[7]: started", "started", "web1 CRON[7]")
 	f(day+",120 ERROR payments [trace_id="+trace+" span_id="+span+"] failed", "failed", "payments")
