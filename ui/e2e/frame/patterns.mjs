@@ -95,5 +95,5 @@ test('a word of a line offers the values of its wildcard, and is filtered as a w
   await page.getByRole('row', { name: /^lee 1/ }).waitFor();
   await choose('Filter for “ann”');
   await listed(5);
-  assert.equal(asked(), `${search} |~ \`\\bann\\b\``);
+  assert.equal(asked(), `${search} |~ \`(?i)\\bann\\b\``);
 });

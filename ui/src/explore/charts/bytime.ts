@@ -15,7 +15,8 @@ const mostIntervals = 11_000;
 // intervalOf returns the milliseconds that a point of a search's chart stands for, or 0 if the chart is to choose them.
 export function intervalOf(search: Search | null, { start, end }: Times): number {
   const interval = durationMs(windowIn(search?.pipes?.groups));
-  return end - start > mostIntervals * interval ? 0 : interval;
+  const isOnePoint = end - start <= interval;
+  return isOnePoint || end - start > mostIntervals * interval ? 0 : interval;
 }
 
 // mostSeries bounds the memory of a chart, which fills each series with zeros. The groups with the highest peaks stay.

@@ -97,7 +97,7 @@ export const valueChoices = (e: Entry, v: Value, acts: Acts): Choice[] => [
 function wordFilter(icon: Choice['icon'], text: string, op: Op, e: Entry, word: string, acts: Acts): Choice {
   const part = escapeRegExp(word), whole = part.replace(/^\w/, '\\b$&').replace(/\w$/, '$&\\b');
   const has = (expr: string, { line }: Entry) => new RegExp(expr, 'i').test(line);
-  const stages = `${op === '=' ? '|' : '!'}~ ${quote(whole)}`;
+  const stages = `${op === '=' ? '|' : '!'}~ ${quote(`(?i)${whole}`)}`;
   const differs = has(whole, e) && acts.lines.some((other) => has(part, other) && !has(whole, other));
   return { ...filterChoice(icon, `${text} “${short(word)}”`, op, word, acts), ...(differs && { code: stages, act: () => acts.narrow({ stages }) }) };
 }

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import type { Entry, NamedId } from '../../api';
 import { Icon, type IconName } from '../../icons/icon';
 import { later } from '../../later';
@@ -50,7 +50,11 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
   // An exception that does not stand before the frames is repeated on top.
   const thrown = exceptionsOf(entry).filter((line) => !text.slice(0, frames).includes(line));
   // Only the patterns tell whether a word varies, so that choice comes late. It moves no other: a phone's menu grows upwards.
-  const { at = -1 } = menu ?? {}, { rows = [] } = usePatterns({ start, end }, at < 0 ? '' : logPart(acts.query) ?? '');
+  // Patterns are expensive, so they are mined at the first click on a word, and kept for the next ones.
+  const { at = -1 } = menu ?? {};
+  const mined = useRef('');
+  if (at >= 0) mined.current = logPart(acts.query) ?? '';
+  const { rows = [] } = usePatterns({ start, end }, mined.current);
   const varying = menu && at >= 0 && wildcardAt(rows, entry, text, at, at + menu.title.length);
   return (
     <Panel label="Line" close={close} title={<><h2 class="unseen">Line</h2><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
