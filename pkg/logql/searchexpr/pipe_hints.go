@@ -140,7 +140,7 @@ var onlyArgument = regexp.MustCompile(`^\s*\(\s*([\w.]+)\s*\)`)
 
 // functionHint is the hint for an unknown function. rest is the text behind its name.
 func functionHint(name, rest string) string {
-	if m := onlyArgument.FindStringSubmatch(rest); m != nil && m[1] != TimeName {
+	if m := onlyArgument.FindStringSubmatch(rest); len(m) > 1 && m[1] != TimeName {
 		const hint = "for the %s value, write | sort %s | limit 1 | fields %s; %s() gives its time"
 		switch name {
 		case "earliest", "first":

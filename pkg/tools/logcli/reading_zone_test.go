@@ -18,7 +18,8 @@ func TestTimesWithoutAZoneGetANote(t *testing.T) {
 		return out.String()
 	}
 	odd := time.FixedZone("Odd", 7*60) // No machine has it as its own.
-	require.Contains(t, note(odd, "2026-01-31", ""), "time zone Odd; for that zone, use -from=2026-01-31T00:00:00+00:07")
+	require.Contains(t, note(odd, "2026-01-31", ""),
+		"time zone Odd; for that zone, use -from=2026-01-31T00:00:00+00:07")
 	require.Contains(t, note(odd, "2d", "yesterday"), "-to=yesterday is read as local time")
 	require.Empty(t, note(odd, "2h", "now"))
 	require.Empty(t, note(odd, "2026-01-31T00:00:00Z", "1769860800"))
