@@ -2,38 +2,21 @@
 # Shows that the random tests find each planted bug, or the named ones: planted-bugs.sh [-quick] [NAME...]
 # A bug is a patch in integration/model/testdata/planted. The head of the patch names a history and the violation that
 # the history must report. Or it names a package and its random comparison with the reference evaluator, which must
-# fail with the violation. The patched files are copies, which the compiler reads in place of the originals.
+# fail with the violation. The store is compiled once with all the bugs, and LOGSTORE_PLANTED switches one of them on.
 #
 # With -quick it counts the bugs that make test finds by itself, and a bug that is not found is no failure.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-root=$PWD
-model=$root/integration/model
+model=$PWD/integration/model
+planted=$model/testdata/planted
 # A violation may depend on the order of goroutines, so a history gets several runs.
 runs=10
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# plant PATCH DIRECTORY writes the patched files, and DIRECTORY/overlay.json for the compiler.
-plant() {
-	local file entries=()
-	while read -r file; do
-		mkdir -p "$2/$(dirname "$file")" && cp "$file" "$2/$file" || return
-		entries+=("\"$root/$file\": \"$2/$file\"")
-	done < <(sed -n 's|^+++ b/||p' "$1")
-	(cd "$2" && GIT_CEILING_DIRECTORIES=$work git apply "$1") || return
-	(IFS=, && echo "{\"Replace\": {${entries[*]}}}") >"$2/overlay.json"
-}
-
-# build PATCH DIRECTORY PACKAGE builds the tests of a package with the patch, as DIRECTORY/planted.test.
-build() {
-	plant "$1" "$2" || return
-	go test -c -vet=off -ldflags=-w -overlay "$2/overlay.json" -o "$2/planted.test" "$3"
-}
-
 # try NAME prints whether a bug is found, and fails if it is not.
 try() {
-	local patch=$model/testdata/planted/$1.patch dir=$work/$1 history violation package test run
+	local patch=$planted/$1.patch history violation package test run
 	history=$(sed -n 's/^History: //p' "$patch") && violation=$(sed -n 's/^Violation: //p' "$patch") || return
 	read -r package test <<<"$(sed -n 's/^Test: //p' "$patch")"
 	local report=$violation
@@ -44,58 +27,52 @@ try() {
 		echo "BROKEN     $1: the patch needs the line 'Violation: TEXT', and 'History: FILE' or 'Test: PACKAGE NAME'"
 		return 1
 	fi
-	if ! build "$patch" "$dir" "./$package"; then
-		echo "BROKEN     $1: the patch does not apply or compile; write it again for today's code"
+	local tests=$work/tests/$package.test
+	if [[ ! -e $tests ]] && ! go test -c -vet=off -ldflags=-w -o "$tests" "./$package"; then
+		echo "BROKEN     $1: the tests of $package do not compile"
 		return 1
 	fi
 	for ((run = 1; run <= runs; run++)); do
-		LOGSTORE_HISTORY=$model/$history "$dir/planted.test" -test.run "^$test\$" >"$dir/log" 2>&1 || true
-		if grep -qF "$report" "$dir/log"; then
+		LOGSTORE_PLANTED=$1 LOGSTORE_HISTORY=$model/$history "$tests" -test.run "^$test\$" >"$work/log" 2>&1 || true
+		if grep -qF "$report" "$work/log"; then
 			echo "found      $1: $violation (run $run)"
 			return
 		fi
 	done
 	echo "NOT FOUND  $1: ${history:-$test} does not report \"$violation\" in $runs runs. The last run:"
-	cut -c 1-200 "$dir/log" | head -n 5
+	cut -c 1-200 "$work/log" | head -n 5
 	return 1
 }
 
-# quick_step FLAGS PART [PACKAGE...] runs a part of make test with more flags of go test, up to its first failure.
+# quick_step BUG TESTS PART [PACKAGE...] runs some tests of a part of make test, up to their first failure.
 quick_step() (
-	GOFLAGS="$(go env GOFLAGS) -failfast $1"
-	export GOFLAGS LOGSTORE_BIN=$work/logstore LOGSTORE_SHRINK=0s
-	[[ $2 != smoke ]] || go build -ldflags '-s -w' -o "$LOGSTORE_BIN" ./cmd/logstore || exit
-	./scripts/quick.sh "${@:2}"
+	# go test does not know that a result depends on the bug.
+	GOFLAGS+=" -count=1 -failfast -run=$2"
+	LOGSTORE_PLANTED=$1 LOGSTORE_BIN=$work/logstore LOGSTORE_SHRINK=0s ./scripts/quick.sh "${@:3}"
 )
 
 # try_quick NAME prints which test of make test finds a bug, and fails if none does. Cheap and likely tests come first.
 try_quick() {
-	local patch=$model/testdata/planted/$1.patch dir=$work/$1 file history package test affected step steps=() failed
-	plant "$patch" "$dir" || { echo "BROKEN     $1: the patch does not apply" && return 1; }
+	local patch=$planted/$1.patch file history package test affected step steps=() failed
 	file=$(sed -n 's|^+++ b/||p' "$patch" | head -n 1)
 	history=$(sed -n 's|^History: .*/||p' "$patch")
 	read -r package test <<<"$(sed -n 's/^Test: //p' "$patch")"
 	affected=$(./scripts/affected-packages.sh "$file" | paste -s -d ' ' -)
 	# The first word of a step selects tests.
-	[[ -z $test ]] || steps+=(". short ./$package")
-	steps+=(". short ./${file%/*}")
 	[[ -z $history ]] || steps+=("TestKeptHistories/$history model-short")
-	steps+=(". model-short" ". short $affected" ". smoke")
+	[[ -z $test ]] || steps+=("^$test\$ short ./$package" ". short ./$package")
+	steps+=(". short ./${file%/*}" ". model-short" ". short $affected" ". smoke")
 
-	# shellcheck disable=SC2086 # The other words are the part and its packages.
+	# shellcheck disable=SC2086 # The words are the tests, the part and its packages.
 	for step in "${steps[@]}"; do
-		if quick_step "-overlay=$dir/overlay.json -run=${step%% *}" ${step#* } >"$dir/log" 2>&1; then continue; fi
-		failed=$(awk '/^--- FAIL: / { print $3; exit }' "$dir/log")
-		if grep -qE '\[(build|setup) failed\]' "$dir/log"; then
-			echo "BROKEN     $1: the patch does not compile"
-			return 1
-		fi
+		if quick_step "$1" $step >"$work/log" 2>&1; then continue; fi
+		failed=$(awk '/^--- FAIL: / { print $3; exit }' "$work/log")
 		# On a busy machine, a test may fail for another reason than the bug.
-		if ! quick_step "-run=${step%% *}" ${step#* } >/dev/null 2>&1; then
+		if ! quick_step '' $step >/dev/null 2>&1; then
 			echo "UNKNOWN    $1: ${step#* } fails without the bug, too"
 			return 1
 		fi
-		echo "found      $1: $(awk '/^FAIL\t/ { print $2; exit }' "$dir/log") ${failed:-panics}"
+		echo "found      $1: $(awk '/^FAIL\t/ { print $2; exit }' "$work/log") ${failed:-panics}"
 		return
 	done
 	echo "NOT FOUND  $1"
@@ -108,12 +85,19 @@ if [[ ${1:-} == -quick ]]; then
 	shift
 fi
 if (($# == 0)); then
-	for patch in "$model"/testdata/planted/*.patch; do set -- "$@" "$(basename "$patch" .patch)"; done
+	for patch in "$planted"/*.patch; do set -- "$@" "$(basename "$patch" .patch)"; done
 fi
+
+patches=()
+for name; do patches+=("$planted/$name.patch"); done
+go run ./integration/harness/plant "$work/overlay" "${patches[@]}"
+GOFLAGS="$(go env GOFLAGS) -overlay=$work/overlay/overlay.json"
+export GOFLAGS
+go build -ldflags '-s -w' -o "$work/logstore" ./cmd/logstore
+
 found=0
 for name; do
 	if "$attempt" "$name"; then found=$((found + 1)); fi
-	rm -rf "${work:?}/$name"
 done
 echo "$found of $# planted bugs found"
 [[ $attempt == try_quick ]] || ((found == $#))

@@ -110,12 +110,14 @@
 // # Planted bugs
 //
 // The patches in testdata/planted each put one bug into the store. The head of a patch names the history that finds the
-// bug, and the violation that it reports. "make planted-bugs" builds the test with each patch, without changing the
-// checkout. It fails if a bug is not found, or if a patch no longer applies. Run it after a change of the model.
+// bug, and the violation that it reports. "make planted-bugs" builds the test once with all patches, without changing
+// the checkout, and switches on one bug at a time. It fails if a bug is not found. Run it after a change of the model.
 // For a bug that needs more lines than a history has, the head names a random comparison in another package.
 //
 // To add a bug, make it in the checkout and run the test until a seed fails. Keep the shortened history and the output
 // of "git diff" in testdata/planted. Without the patch the history must pass, which TestKeptHistories checks.
+// A patch may change only imports and the bodies of functions. TestEveryPatchApplies in integration/harness/plant
+// fails if one no longer applies.
 //
 // # Limits
 //
