@@ -1,11 +1,14 @@
 package patterns
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql/engine"
@@ -164,5 +167,23 @@ func TestWildcardHidesNoLabel(t *testing.T) {
 	}
 	for _, p := range s.described(t, everything+` | label_format user="root"`) {
 		require.Equal(t, Wildcard{Name: "user_2", Stage: `| pattern "Invalid user <user_2> from <_>"`}, p.Wildcards[0])
+	}
+}
+
+// The web page recognizes the stages of an exclusion by their text. ui/test/droprule.mjs gives it the same examples.
+func TestExclusionsAreThoseThatThePageReads(t *testing.T) {
+	text, err := os.ReadFile("testdata/exclusions.json")
+	require.NoError(t, err)
+	var examples []struct{ Pattern, Spared, Level, Exclusion string }
+	require.NoError(t, json.Unmarshal(text, &examples))
+	require.NotEmpty(t, examples)
+
+	for _, e := range examples {
+		s := selector{all: []Pattern{{Text: e.Pattern}, {Text: e.Spared}}}
+		var level *labels.Matcher
+		if e.Level != "" {
+			level = oneOf(levelLabel, e.Level)
+		}
+		require.Equal(t, e.Exclusion, s.exclusion([]int{1}, level))
 	}
 }

@@ -1,5 +1,6 @@
 // The ingest rule for a pattern.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
@@ -30,10 +31,10 @@ test('a drop rule is YAML', () => {
 
 test('a rule spares the lines of an excluded pattern', () => {
   const kind = { services: [], selection: { rule: '|> "<_>b"' } };
-  const exclusion =
-    '| regexp `(?s)^(?:.*a b c|(?P<in_pattern>.*a .+))$` | in_pattern="" or detected_level!="info" | label_format in_pattern=""';
-  assert.equal(
-    matchOf(`{app="x"} ${exclusion} | pod="p"`, kind, [kind]),
-    '{app="x"} !~ `(?s)^.*a .+$` | pod="p" |> "<_>b"',
-  );
+  // A test of the store checks that it writes these stages.
+  const examples = JSON.parse(readFileSync(new URL('../../pkg/patterns/testdata/exclusions.json', import.meta.url)));
+  assert.ok(examples.length > 0);
+  for (const { exclusion, filter } of examples) {
+    assert.equal(matchOf(`{app="x"} ${exclusion} | pod="p"`, kind, [kind]), `{app="x"} ${filter} | pod="p" |> "<_>b"`);
+  }
 });
