@@ -26,7 +26,7 @@ smoke)
 	# The packages without such a test need not be linked.
 	packages=$(grep -lE "^func ($smoke_tests)\(" ./integration/*/*_test.go | sed 's|/[^/]*$||' | uniq)
 	# shellcheck disable=SC2086 # Each word is a package.
-	./scripts/go-test.sh -run "^($smoke_tests)\$" $packages
+	./scripts/go-test.sh -short -run "^($smoke_tests)\$" $packages
 	;;
 *) echo "usage: quick.sh short|model-short|smoke [PACKAGE...]" >&2 && exit 2 ;;
 esac

@@ -52,6 +52,8 @@ func TestCrashS3(t *testing.T) {
 	rounds := 5
 	if os.Getenv("LOGSTORE_SOAK") != "" {
 		rounds = 100
+	} else if testing.Short() {
+		rounds = 2 // one round of each kind
 	}
 	w := harness.NewWorkload(4)
 	requests, broken := 0, 0

@@ -80,6 +80,10 @@ func TestModel(t *testing.T) {
 			"single stores joined", "dead names settled by time",
 		}, watchedMetrics...))
 	})
+	// The saved histories have shortened ones of the other kinds.
+	if testing.Short() && os.Getenv(envSeed) == "" {
+		return
+	}
 	t.Run("busy", runBusySeeds)
 	t.Run("stops", func(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfStops, drawStops, []string{

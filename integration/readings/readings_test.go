@@ -22,13 +22,13 @@ func TestReadings(t *testing.T) {
 	for _, s := range sections {
 		st.send(t, s)
 	}
-	// The rules are evaluated while the other readings are taken.
-	st.setRules(t, sections)
 	foundAsError := st.foundAsErrors(t)
 	for _, s := range sections {
 		st.readMeanings(t, s, foundAsError)
 		st.readRows(t, s)
 	}
+	// The rules come last, because they are evaluated every second from then on.
+	st.setRules(t, sections)
 	st.readAlerts(t)
 
 	t.Run("meaning", func(t *testing.T) { checkMeaning(t, files) })

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/compactor/leader"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
@@ -38,7 +39,8 @@ func (w *world) clusterOn(label string, afterPass func(context.Context) error, s
 
 func TestClustersTakeTurns(t *testing.T) {
 	// Each word is a cluster, with a letter for the bucket of each period. All clusters use the bucket s.
-	for _, layout := range []string{"sa sb", "sa s", "s s", "sa as", "sta tsb", "sa sb sc", "ss ssa"} {
+	layouts := []string{"sa sb", "sa s", "s s", "sa as", "sta tsb", "sa sb sc", "ss ssa"}
+	for _, layout := range testshort.Cases(layouts) {
 		t.Run(layout, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { takeTurns(t, strings.Fields(layout)) })
 		})

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 // joined returns each beginning with each end.
@@ -31,7 +33,7 @@ var (
 func TestNamesInTextWithoutSpaces(t *testing.T) {
 	f := func(names []string, patterns ...string) {
 		t.Helper()
-		for seed := range uint64(4) {
+		for seed := range uint64(testshort.Rounds(4)) {
 			rnd := rand.New(rand.NewPCG(seed, 1))
 			lines := make([]string, 150*len(patterns))
 			for i := range lines {
@@ -99,7 +101,7 @@ func TestFullWidthSigns(t *testing.T) {
 func TestRandomPhrasesAreFound(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	parts := strings.Split("甲|乙|丙|丁|戊|己|庚|辛|甲乙|不|ก|กิ|\u0e34|の|，| |7|a|“|”|＝|", "|")
-	for range 100 {
+	for range testshort.Rounds(100) {
 		common := make([]string, 2+rnd.IntN(70))
 		for i := range common {
 			common[i] = parts[rnd.IntN(len(parts))]

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/model"
 )
@@ -108,7 +109,7 @@ func TestTwoNewErrorsOfOneMessageHaveTwoRows(t *testing.T) {
 }
 
 func TestMessagesThatAreNames(t *testing.T) {
-	for _, name := range []string{"attributes", "event", "JSON", "beside an exception"} {
+	for _, name := range testshort.Cases([]string{"attributes", "event", "JSON", "beside an exception"}) {
 		// The names of 30 writers are more than a miner has room for.
 		for _, writers := range []int{1, 30} {
 			t.Run(fmt.Sprint(name, "/", writers), func(t *testing.T) {
