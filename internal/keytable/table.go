@@ -17,6 +17,9 @@ type Table struct {
 	ends  List[int]
 	// length is the sum of the lengths of all keys.
 	length int64
+	// batch has the keys that Numbers is looking up. Callers that come with a few keys at a time would spend most of
+	// their time on a new buffer.
+	batch []byte
 	// prefetched keeps the compiler from removing the loads of Numbers.
 	prefetched uint32
 }
@@ -75,18 +78,18 @@ func (t *Table) Number(key []byte) int {
 func (t *Table) Numbers(
 	cpu *cpupool.Slot, count int, appendKey func(dst []byte, i int) []byte, found func(i, number int),
 ) {
-	const batch, usualKey = 64, 16
+	const batch = 64
 	var hashes [batch]uint32
 	var ends [batch + 1]int
-	keys := make([]byte, 0, usualKey*min(count, batch))
 	for from := 0; from < count; from += batch {
 		size := min(batch, count-from)
-		keys = keys[:0]
+		keys := t.batch[:0]
 		for i := range size {
 			keys = appendKey(keys, from+i)
 			hashes[i] = Hash(keys[ends[i]:])
 			ends[i+1] = len(keys)
 		}
+		t.batch = keys
 		if !cpu.Work(size*keyCost + len(keys)) {
 			return
 		}

@@ -74,3 +74,13 @@ func TestValuesOfAKey(t *testing.T) {
 		require.Equal(t, string(key), string(before)+string(AppendValue(nil, value))+string(after))
 	}
 }
+
+// The engine looks up the values of each block anew, and most of them are known.
+func TestKnownKeysAllocateNothing(t *testing.T) {
+	var table Table
+	appendKey := func(dst []byte, i int) []byte {
+		return append(append(dst, byte(i)), "Mozilla/5.0 (X11; Linux x86_64; rv:128.0) Gecko/20100101 Firefox/128.0"...)
+	}
+	require.Zero(t, testing.AllocsPerRun(10, func() { table.Numbers(nil, 100, appendKey, func(int, int) {}) }))
+	require.Equal(t, 100, table.Len())
+}
