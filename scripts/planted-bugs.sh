@@ -32,8 +32,13 @@ try() {
 		echo "BROKEN     $1: the tests of $package do not compile"
 		return 1
 	fi
+	export LOGSTORE_HISTORY=$model/$history
+	if ! LOGSTORE_PLANTED='' "$tests" -test.run "^$test\$" >"$work/log" 2>&1; then
+		echo "UNKNOWN    $1: ${history:-$test} fails without the bug, too"
+		return 1
+	fi
 	for ((run = 1; run <= runs; run++)); do
-		LOGSTORE_PLANTED=$1 LOGSTORE_HISTORY=$model/$history "$tests" -test.run "^$test\$" >"$work/log" 2>&1 || true
+		LOGSTORE_PLANTED=$1 "$tests" -test.run "^$test\$" >"$work/log" 2>&1 || true
 		if grep -qF "$report" "$work/log"; then
 			echo "found      $1: $violation (run $run)"
 			return
@@ -88,15 +93,24 @@ if (($# == 0)); then
 	for patch in "$planted"/*.patch; do set -- "$@" "$(basename "$patch" .patch)"; done
 fi
 
-patches=()
-for name; do patches+=("$planted/$name.patch"); done
-go run ./integration/harness/plant "$work/overlay" "${patches[@]}"
+# A patch that does not apply must not keep the others from being tried.
+go build -o "$work/plant" ./integration/harness/plant
+names=() patches=()
+for name; do
+	if "$work/plant" "$work/alone" "$planted/$name.patch"; then
+		names+=("$name") patches+=("$planted/$name.patch")
+	else
+		echo "BROKEN     $name: the patch cannot be planted"
+	fi
+done
+((${#names[@]} > 0)) || exit 1
+"$work/plant" "$work/overlay" "${patches[@]}"
 GOFLAGS="$(go env GOFLAGS) -overlay=$work/overlay/overlay.json"
 export GOFLAGS
-go build -ldflags '-s -w' -o "$work/logstore" ./cmd/logstore
+[[ $attempt == try ]] || go build -ldflags '-s -w' -o "$work/logstore" ./cmd/logstore
 
 found=0
-for name; do
+for name in "${names[@]}"; do
 	if "$attempt" "$name"; then found=$((found + 1)); fi
 done
 echo "$found of $# planted bugs found"

@@ -2,7 +2,7 @@
 # Runs one part of make test, for all its packages or for some: quick.sh PART [PACKAGE...]
 #
 #   short        the tests beside the code, with -short
-#   model-short  a few random histories of the model test, and all saved histories
+#   model-short  a few random histories of the model test, and all saved histories; that the planted bugs still apply
 #   smoke        the binary: Loki's recorded answers, a restart, kill -9 on an S3 server, three members, and the
 #                records of readings and durations
 set -euo pipefail
@@ -21,7 +21,7 @@ smoke_tests+='|TestReadings|TestPinnedDurations'
 
 case $part in
 short) GOFLAGS="$("${GO:-go}" env GOFLAGS) -short" ./scripts/unit.sh "$@" ;;
-model-short) ./scripts/go-test.sh -short ./integration/model ;;
+model-short) ./scripts/go-test.sh -short ./integration/model ./integration/harness/plant ;;
 smoke)
 	# The packages without such a test need not be linked.
 	packages=$(grep -lE "^func ($smoke_tests)\(" ./integration/*/*_test.go | sed 's|/[^/]*$||' | uniq)

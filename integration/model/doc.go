@@ -116,8 +116,8 @@
 //
 // To add a bug, make it in the checkout and run the test until a seed fails. Keep the shortened history and the output
 // of "git diff" in testdata/planted. Without the patch the history must pass, which TestKeptHistories checks.
-// A patch may change only imports and the bodies of functions. TestEveryPatchApplies in integration/harness/plant
-// fails if one no longer applies.
+// A patch may change only imports and the bodies of functions. Cut messages out of its context, so that they can be
+// reworded. TestEveryPatchApplies in integration/harness/plant fails if a patch no longer applies.
 //
 // # Limits
 //

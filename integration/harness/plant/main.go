@@ -91,7 +91,8 @@ func apply(patch string) (map[string]*source, error) {
 		patched[path] = nil
 	}
 
-	git := exec.Command("git", "apply")
+	// A hunk may lack context on one side, so that it quotes no message and survives rewording.
+	git := exec.Command("git", "apply", "--unidiff-zero")
 	git.Dir = copies
 	git.Stdin = strings.NewReader(string(diff))
 	// Within a repository, git would take the paths to begin at its root.

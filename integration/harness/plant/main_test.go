@@ -34,9 +34,15 @@ func writePatch(t *testing.T, name string, replacements ...string) string {
 	require.NoError(t, writeFile("a/main.go", []byte(program)))
 	require.NoError(t, writeFile("b/main.go", []byte(strings.NewReplacer(replacements...).Replace(program))))
 	// The exit status is 1, because the files differ.
-	diff, _ := exec.Command("git", "diff", "--no-index", "--no-prefix", "--no-color", "--no-ext-diff", "a", "b").Output()
+	diff, _ := exec.Command("git", "diff", "--no-index", "--no-prefix", "--no-color", "--no-ext-diff", "a", "b").
+		Output()
 	require.NoError(t, writeFile(name+".patch", append([]byte("What the bug is.\n\n"), diff...)))
 	return name + ".patch"
+}
+
+func build(binary string) ([]byte, error) {
+	return exec.Command("go", "build", "-overlay", "overlay/overlay.json", "-o", binary, "main.go", "planted_bug.go").
+		CombinedOutput()
 }
 
 func TestOneBuildHasEachBugAlone(t *testing.T) {
@@ -48,8 +54,7 @@ func TestOneBuildHasEachBugAlone(t *testing.T) {
 		writePatch(t, "imports", "const", "import \"math\"\n\nconst", "n > limit", "n > math.MaxInt8"),
 	}))
 	binary := filepath.Join(t.TempDir(), "program")
-	output, err := exec.Command("go", "build", "-overlay", "overlay/overlay.json", "-o", binary,
-		"main.go", "planted_bug.go").CombinedOutput()
+	output, err := build(binary)
 	require.NoError(t, err, "%s", output)
 
 	for bug, want := range map[string]string{
@@ -63,6 +68,19 @@ func TestOneBuildHasEachBugAlone(t *testing.T) {
 	checkout, err := os.ReadFile("main.go")
 	require.NoError(t, err)
 	require.Equal(t, program, string(checkout))
+}
+
+func TestCompilerNamesThePatch(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, writeFile("main.go", []byte(program)))
+	require.NoError(t, plant("overlay", []string{
+		writePatch(t, "one-more", "range n", "range n + 1"),
+		writePatch(t, "misspelt", "sum += i", "sum += j"),
+	}))
+	output, err := build(os.DevNull)
+	require.Error(t, err)
+	require.Contains(t, string(output), "main.go with misspelt.patch:11")
+	require.NotContains(t, string(output), "one-more")
 }
 
 func TestPatchThatCannotBePlantedIsRefused(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"go/token"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -21,6 +22,7 @@ var (
 type source struct {
 	text       string
 	syntax     *ast.File
+	files      *token.FileSet
 	insertions map[token.Pos]string
 	imported   []string
 }
@@ -30,12 +32,13 @@ func readSource(path string) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	syntax, err := parser.ParseFile(token.NewFileSet(), path, text, parser.SkipObjectResolution)
+	files := token.NewFileSet()
+	syntax, err := parser.ParseFile(files, path, text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
 
-	s := &source{text: string(text), syntax: syntax, insertions: map[token.Pos]string{}}
+	s := &source{text: string(text), syntax: syntax, files: files, insertions: map[token.Pos]string{}}
 	for _, spec := range syntax.Imports {
 		s.imported = append(s.imported, s.between(spec.Pos(), spec.End()))
 	}
@@ -44,6 +47,13 @@ func readSource(path string) (*source, error) {
 
 func (s *source) between(from, to token.Pos) string {
 	return s.text[from-s.syntax.FileStart : to-s.syntax.FileStart]
+}
+
+// lineDirective tells the compiler that the next text is at a position of this file. Its errors add the suffix to the
+// name of the file.
+func (s *source) lineDirective(at token.Pos, suffix string) string {
+	position := s.files.Position(at)
+	return fmt.Sprintf("/*line %s%s:%d*/", filepath.Base(position.Filename), suffix, position.Line)
 }
 
 // functions returns the functions that have a body, and the text of all declarations without bodies and imports.
@@ -80,12 +90,14 @@ func (s *source) addBug(name string, patched *source) error {
 		if body == s.between(f.Body.Pos(), f.End()) {
 			continue
 		}
+		body = patched.lineDirective(patchedFunctions[i].Body.Pos(), " with "+name+".patch") + body
 		// A function literal keeps the labels and the named results of the two bodies apart.
 		call := "func() " + body + "(); return"
 		if f.Type.Results != nil {
 			call = "return func() " + s.between(f.Type.Params.End(), f.Body.Pos()) + body + "()"
 		}
-		s.insertions[f.Body.Lbrace+1] += fmt.Sprintf("\nif plantedBug == %q { %s }\n", name, call)
+		s.insertions[f.Body.Lbrace+1] += fmt.Sprintf("if plantedBug == %q { %s };", name, call) +
+			s.lineDirective(f.Body.Lbrace, "")
 		changed = true
 	}
 	if !changed {
