@@ -102,9 +102,12 @@ func bucketHint(text string) string {
 	return ""
 }
 
+// PlaceOfTerms says where a term filters lines by any field. Before a stage, it would not see the labels of that stage.
+const PlaceOfTerms = `in a "| where" after any stages, and before all other pipes`
+
 // restHint is the hint for the text that follows a complete pipe.
 func restHint(pipe, text string) string {
-	const termsFirst = "terms that filter lines go before the first |"
+	const termsFirst = "terms that filter lines go " + PlaceOfTerms
 	switch word := token.FindString(text); {
 	case pipe == "stats" && bucketHint(text) != "":
 		return bucketHint(text)

@@ -206,8 +206,12 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 
 		switch {
 		case pipeForms[name] == "" && isStage:
+			hint := "move it before them"
+			if fieldAt(p.Text[from:]) != nil { // As a label filter, it would miss a field that no stage has extracted.
+				hint = "to filter lines, put the condition " + PlaceOfTerms
+			}
 			p.fail(from, "a LogQL stage cannot follow a table, sort, limit or fields",
-				"move it before them; to filter the rows of a table, "+pipeForms["where"])
+				hint+"; to filter the rows of a table, "+pipeForms["where"])
 		case pipeForms[name] == "" && fieldAt(p.Text[from:]) != nil:
 			p.fail(from, unknown("pipe", word), `put "where" before a condition, as in | where n>=100`)
 		case pipeForms[name] == "":
@@ -287,7 +291,8 @@ func (p *parser) fields(out *Pipes) {
 func (p *parser) linePipe(name string, from int, out *Pipes) {
 	switch {
 	case name == "where":
-		p.fail(from, `"where" cannot filter lines after sort, limit or fields`, "move it before them")
+		p.fail(from, `"where" cannot filter lines after sort, limit or fields`,
+			"move it before them, but after any stages")
 	case out.SortBy != "" || out.Limit > 0:
 		p.fail(from, "lines can be sorted only once, and before any limit",
 			"write something like | sort duration desc | limit 10")
@@ -418,7 +423,7 @@ func (p *parser) comparison(table *Pipes) Comparison {
 		p.fail(p.pos, "expected a comparison", pipeForms["where"])
 	case isPattern:
 		p.fail(p.pos, `after a table, "where" does not support wildcards or patterns`,
-			"use them before the table; to match this exact text, put it in double quotes")
+			"use them "+PlaceOfTerms+"; to match this exact text, put it in double quotes")
 	case table.IsTime(c.Column):
 		p.pos += len(text)
 		c.Bound = &Bound{Op: bound.Op}

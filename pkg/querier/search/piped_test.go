@@ -223,7 +223,7 @@ func TestErrorsOfPipes(t *testing.T) {
 		`a | top b | §top c`, "first pipe",
 		`a | limit 5 | §where n>1`, "move it before",
 		`a | limit 5 | §sort n`, "sorted only once",
-		`a | sort n desc §user:ann`, "before the first |",
+		`a | sort n desc §user:ann`, "after any stages",
 		`a | limit §0`, "above 0",
 		`a | top b | where b=x b=y §or b=z`, "cannot mix AND and OR",
 		`a | top b | where b=§x*`, "wildcards or patterns",

@@ -73,6 +73,7 @@ func (q *Query) readings(ctx context.Context, s Querier, interval model.Interval
 // tableQueries has the queries of a table with stats.
 type tableQueries struct {
 	searchexpr.Pipes
+	parsed  *Query
 	labels  []string
 	figures []figure
 	// values and units are those of the columns. A share is in per cent, since templates cannot multiply.
@@ -101,6 +102,7 @@ func (q *Query) tableQueries(window time.Duration, numbers readings) (*tableQuer
 	}
 	last := len(figures) - 1
 	t := &tableQueries{Pipes: p.pipes, labels: groupLabels(p.pipes.By), figures: figures, all: figures[last].query}
+	t.parsed = q
 	t.formerValue = numbers.formerValue
 	for _, f := range figures[:last] {
 		value := f.query
@@ -150,7 +152,7 @@ func (t *tableQueries) rankOf(step *searchexpr.Step, k int) int {
 	}
 	rank, onlyCounts := math.MaxInt, true
 	for i := range step.Where {
-		if column := step.Where[i].Column - len(t.By); column >= 0 { // passing refuses the others.
+		if column := step.Where[i].Column - len(t.By); column >= 0 { // refuseGroups refuses the others.
 			rank = min(rank, 2*t.rank(column)-1)
 			onlyCounts = onlyCounts && t.isCount(column)
 		}
@@ -225,14 +227,50 @@ func needsUnit(text string) error {
 		"write %[1]sms or %[1]ss", truncate.Short(text))
 }
 
-// passing returns the query for the rows that pass a comparison.
+// refuseGroups fails if a where compares a grouping field, and gives the terms that leave the same rows.
+func (t *tableQueries) refuseGroups(step *searchexpr.Step) error {
+	const fault = `in an alert or a panel, "where" can only compare aggregates`
+	var fields, terms []string
+	for _, c := range step.Where {
+		if c.Column < len(t.By) {
+			fields = append(fields, searchexpr.Phrase(t.By[c.Column]))
+			terms = append(terms, termOf(t.By[c.Column], &c))
+		}
+	}
+	separator := " "
+	switch {
+	case terms == nil:
+		return nil
+	case step.Any && len(terms) < len(step.Where):
+		return refusal("%s: make a separate one for each side of the OR", fault)
+	case step.Any:
+		separator = " OR "
+	}
+	table := strings.Fields(t.parsed.text(t.Written[0]))[0] // Only there do terms see the labels of all stages.
+	return refusal("%s: remove the condition on %s, and write | where %s directly before | %s",
+		fault, strings.Join(slices.Compact(fields), " and "), strings.Join(terms, separator), table)
+}
+
+// termOf writes the comparison of a grouping field as a term, which reads some spellings differently.
+func termOf(field string, c *searchexpr.Comparison) string {
+	op, value := "=", c.Text
+	switch {
+	case c.Bound == nil:
+		value = searchexpr.Phrase(value)
+	case strings.HasSuffix(value, "%"):
+		value = decimal(c.Bound.Value)
+	}
+	if c.Not {
+		op = "!="
+	} else if c.Bound != nil && c.Bound.Op != "==" {
+		op = c.Bound.Op
+	}
+	return searchexpr.Quote(field) + op + value
+}
+
+// passing returns the query for the rows that pass a comparison of an aggregate.
 func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, error) {
 	i := c.Column - len(t.By)
-	if i < 0 {
-		return nil, refusal(
-			`in an alert or a panel, "where" can only compare aggregates: move the condition on %q before the first |`,
-			t.By[c.Column])
-	}
 	bound := *c.Bound
 	if t.figures[i].readsDuration() && bound.Unit == searchexpr.Plain && bound.Value != 0 {
 		return nil, needsUnit(c.Text)
@@ -262,6 +300,9 @@ func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExp
 	var all []syntax.SampleExpr
 	lead, leadRank := -1, math.MinInt
 	for _, step := range steps {
+		if err := t.refuseGroups(&step); err != nil {
+			return nil, err
+		}
 		for k := range step.Where {
 			test, err := t.passing(&step.Where[k])
 			if err != nil {
