@@ -84,10 +84,15 @@ func (a *adviser) advisePart(p part, taken ...string) {
 	a.checkFields(&p, taken)
 	a.checkBareNames(&p)
 	nodes := a.search.Nodes
+	lines := a.query(typed(a.search, nodes)...)
 	for i := range p.pipes.Columns {
 		if condition := p.pipes.Columns[i].If; condition != nil {
 			a.adviseNodes(slices.Concat(nodes, condition))
 		}
+	}
+	// This check comes last, because it reads all lines unless a comparison has failed.
+	for _, note := range a.failedComparisons(lines) {
+		a.note("%s", note)
 	}
 }
 

@@ -92,6 +92,7 @@ func AuditRule(ctx context.Context, s AuditStore, text string, now time.Time) (A
 	if failure = cmp.Or(failure, err); failure != nil {
 		a.warnOfFailure(expr, failure)
 	}
+	a.checkComparisons(expr)
 	// Two sides do match if the lines lack the labels in which the sides differ.
 	if warning := neverFires(expr, !hasValues); warning != "" {
 		a.out.Warnings = append(a.out.Warnings, warning)

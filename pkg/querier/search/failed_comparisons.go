@@ -1,0 +1,103 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/truncate"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
+)
+
+// A label filter keeps a line whose value it cannot read as a number, and gives it an error. Tables and the rules that
+// are made of searches drop that error, so only the notes of this file reveal such lines.
+
+// failedComparisons returns a note for each comparison that has failed on a line which a query selects.
+func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
+	for i, stage := range query.Stages {
+		filter, ok := stage.(*syntax.LabelFilterStage)
+		if !ok || filtersErrors(query.Stages[i:]) {
+			continue
+		}
+		before := queryOf(query.Matchers, nil, query.Stages[:i]...)
+		for _, c := range comparisonsIn(filter.Filter) {
+			unreadable := failingAt(before, &syntax.LabelFilterStage{Filter: c})
+			sample := l.newest(unreadable, 1)
+			// The rest of the filter may decide without the comparison, and later stages may remove the lines.
+			selected := withStages(failingAt(unreadable, filter), query.Stages[i+1:]...)
+			if len(sample) > 0 && len(l.newest(selected, 1)) > 0 {
+				notes = append(notes, comparisonNote(c, filter, sample[0].Labels.Get(c.Name)))
+			}
+		}
+	}
+	return notes
+}
+
+// failingAt returns the query for those of some lines that a filter keeps with an error. A line has only its first
+// error, so the error of a parser would hide that of the filter.
+func failingAt(lines *syntax.LogQuery, filter syntax.Stage) *syntax.LogQuery {
+	return withStages(engine.DropErrors(lines), filter, labelIs(labels.MatchNotEqual, errorLabel, ""))
+}
+
+// filtersErrors reports whether no line on which the first of some stages fails can pass the others.
+func filtersErrors(stages []syntax.Stage) bool {
+	for i, stage := range stages {
+		if !pipeline.MayLeaveErrors(stages[:i+1]) {
+			return isFilter(stage) // Otherwise the stage drops the error, and keeps the line.
+		}
+	}
+	return false
+}
+
+func comparisonsIn(filter syntax.LabelFilter) []*syntax.NumberFilter {
+	switch f := filter.(type) {
+	case *syntax.NumberFilter:
+		return []*syntax.NumberFilter{f}
+	case *syntax.AndFilter:
+		return slices.Concat(comparisonsIn(f.Left), comparisonsIn(f.Right))
+	case *syntax.OrFilter:
+		return slices.Concat(comparisonsIn(f.Left), comparisonsIn(f.Right))
+	}
+	return nil
+}
+
+func comparisonNote(c *syntax.NumberFilter, stage *syntax.LabelFilterStage, value string) string {
+	term := strings.NewReplacer(" ", "", "==", "=").Replace(c.String())
+	lead := "Either"
+	if stage.Filter == syntax.LabelFilter(c) {
+		lead = "In a search, replace the filter with | where " + term + ". In LogQL, either"
+	}
+	return fmt.Sprintf("The comparison %s cannot read values such as %q, so it keeps their lines as if they matched. "+
+		`%s write the number like the values, with or without a unit, or add | __error__="" after the filter to `+
+		"skip those lines.", term, truncate.Prefix(value, 40), lead)
+}
+
+// checkComparisons warns of the failed comparisons of a rule that drops their errors. Any other rule reports them
+// itself. If none has failed, the lookups read all lines, so they get only a limited time.
+func (a *auditor) checkComparisons(expr syntax.SampleExpr) {
+	ctx, cancel := context.WithTimeout(a.user, adviceTime)
+	defer cancel()
+
+	look := a.lookups
+	var checked []string
+	for _, r := range rangesIn(expr) {
+		text := r.Query.String()
+		if pipeline.MayLeaveErrors(r.Query.Stages) || slices.Contains(checked, text) {
+			continue
+		}
+		checked = append(checked, text)
+		look.ctx = querier.WithInternalQueries(ctx, text)
+		for _, note := range look.failedComparisons(r.Query) {
+			a.warn("%s", note)
+		}
+	}
+	if look.err != nil { // After an earlier failure, this adds nothing.
+		a.fact("Not all lines could be checked for values that its comparisons cannot read.")
+	}
+}

@@ -1,0 +1,148 @@
+package search
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
+)
+
+// unreadableValues has services with 300 requests each. Their first two requests are slow and large, and the third has
+// no status.
+func unreadableValues(t *testing.T, opts enginetest.Options) *store {
+	s := newStore(t, opts)
+	s.add(serviceStream("json"), "starting")
+	for i := range 300 {
+		took, size, status := choose(i < 2, "900", "12"), choose(i < 2, "9MB", "1KB"), choose(i == 2, "-", "200")
+		s.add(serviceStream("json"), fmt.Sprintf(`{"n":%d,"took":%s,"size":%q,"status":%q,"addr":"unknown"}`,
+			i, took, size, status))
+		s.add(serviceStream("logfmt"), fmt.Sprintf("n=%d took=%s wait=%[2]sms status=%s", i, took, status))
+	}
+	return s
+}
+
+var notedComparison = regexp.MustCompile(`^The comparison (\S+) cannot read values such as (".*?"), `)
+
+// failuresIn returns the comparison and the value that each note on a failed comparison names.
+func failuresIn(notes []string) string {
+	var named []string
+	for _, note := range notes {
+		if m := notedComparison.FindStringSubmatch(note); m != nil {
+			named = append(named, m[1]+" "+m[2])
+		}
+	}
+	return strings.Join(named, ", ")
+}
+
+var comparisonCases = map[string]string{
+	`json | json | took>100ms`:                                 `took>100ms "12"`,
+	`json | json | size>5`:                                     `size>5 "1KB"`,
+	`json | json | addr>5KB`:                                   `addr>5.0kB "unknown"`,
+	`json | json | status>=500`:                                `status>=500 "-"`,
+	`json | json t="took" | t==1s`:                             `t=1s "12"`,
+	`logfmt | logfmt | wait>100`:                               `wait>100 "12ms"`,
+	`logfmt | json | logfmt | took>100ms`:                      `took>100ms "12"`,
+	`logfmt | pattern "<_> took=<t> <_>" | t>100ms`:            `t>100ms "12"`,
+	"logfmt | regexp `took=(?P<t>\\d+)` | t>100ms | keep n":    `t>100ms "12"`,
+	`json | json | n>=0 and took>100ms`:                        `took>100ms "12"`,
+	`json | json | n<0 or (n<5 and status>=500)`:               `status>=500 "-"`,
+	`json | json | took>100ms | size>5`:                        `took>100ms "12", size>5 "1KB"`,
+	`json | json | __error__="" | took>100ms`:                  `took>100ms "12"`,
+	`json | json | took>100ms | drop __error__ | __error__=""`: `took>100ms "12"`,
+	`json | json | where n<9 | status>=500 | line_format "x"`:  `status>=500 "-"`,
+	`json | json | took>100ms | __error__!="JSONParserErr"`:    `took>100ms "12"`,
+	`json | json`:                                             "",
+	`json | json | took>100`:                                  "",
+	`json | json | size>5KB`:                                  "",
+	`json | json | missing>5s or n>5`:                         "",
+	`json | json | addr!=ip("10.0.0.0/8")`:                    "",
+	`json | json | n>=0 or took>100ms`:                        "",
+	`json | json | status>=200 and n>5`:                       "",
+	`json | json | status>=200 | where n>5`:                   "",
+	`json | json | status>=200 | __error__=""`:                "",
+	`json | json | status>=200 | __error__!="LabelFilterErr"`: "",
+	`logfmt | json | logfmt | wait>100ms`:                     "",
+	`json | json | where took>100ms`:                          "",
+}
+
+func TestFailedComparisonGetsANote(t *testing.T) {
+	for name, opts := range map[string]enginetest.Options{"memory": inMemory, "columns": inBucket} {
+		s := unreadableValues(t, opts)
+		for text, want := range comparisonCases {
+			service, stages, _ := strings.Cut(text, " ")
+			for _, form := range []string{
+				`service:%s %s | stats count()`, `{service_name=%q} %s | top n`, `service:%s %s | limit 1`,
+				`n:in(service:%s %s | fields n) | stats count()`,
+			} {
+				text := fmt.Sprintf(form, service, stages)
+				assert.Equal(t, want, failuresIn(s.notes(text)), "%s: %s", name, text)
+			}
+		}
+	}
+}
+
+// The alert form shows the audit of each rule, whereas only a search has notes.
+func TestFailedComparisonOfAnAlertGetsAWarning(t *testing.T) {
+	s := unreadableValues(t, inBucket)
+	audited := func(expr string) string {
+		audit, err := AuditRule(s.ctx, s.querier, expr, time.Unix(0, s.interval.End))
+		require.NoError(t, err, expr)
+		require.Empty(t, audit.Unchecked, expr)
+		return failuresIn(audit.Warnings)
+	}
+	for text, want := range comparisonCases {
+		service, stages, _ := strings.Cut(text, " ")
+		form := RuleForm{Query: fmt.Sprintf(`{service_name=%q} %s`, service, stages)}
+		assert.Equal(t, want, audited(s.rule(form, "").Expr), text)
+	}
+	const lines = `{service_name="json"} | json | status>=500`
+	for _, form := range []RuleForm{
+		{Query: lines, When: whenNone}, {Query: lines, When: whenSilent}, {Query: lines, When: whenBelow},
+		{Query: lines + " | stats share(took>5) as s, max(took) as m by addr | where s>5% m>1"},
+	} {
+		assert.Equal(t, `status>=500 "-"`, audited(s.rule(form, "").Expr), form)
+	}
+	assert.Empty(t, audited(`sum(sum_over_time(`+lines+` | unwrap took | __error__="" [5m])) > 1`))
+}
+
+func TestCuresOfAFailedComparison(t *testing.T) {
+	s := unreadableValues(t, inBucket)
+	cures := regexp.MustCompile(`replace the filter with (.*)\. In LogQL, .* add (.*) after the filter`)
+	// Each filter has the number of lines that it keeps, that match it, and that match it without an error.
+	for filter, want := range map[string][3]float64{
+		"took>100ms": {300, 2, 0}, "took == 0.9s": {300, 2, 0}, "took<1m30s": {300, 300, 0}, "wait>100": {300, 2, 0},
+		"status>=200": {300, 299, 299}, "status<1KiB": {300, 299, 299},
+	} {
+		const head, table = "service:logfmt | logfmt ", " | stats count()"
+		notes := s.notes(head + "| " + filter + table)
+		m := cures.FindStringSubmatch(strings.Join(notes, "\n"))
+		require.NotNil(t, m, "%s: %s", filter, notes)
+		for i, stages := range []string{"| " + filter, m[1], "| " + filter + " " + m[2]} {
+			assert.Equal(t, want[i], s.table(head + stages + table).Rows[0].Figures[0], stages)
+			assert.Equal(t, i == 0, failuresIn(s.notes(head+stages+table)) != "", stages)
+		}
+	}
+}
+
+func TestLookupsForFailedComparisons(t *testing.T) {
+	s := unreadableValues(t, inBucket)
+	for stages, want := range map[string]int{
+		`| json`: 0, `| json | addr="a" | where took>1s`: 0, `| json | took>1 | __error__=""`: 0,
+		`| json | took>1 and __error__=""`: 0, `| json | took>1`: 1,
+	} {
+		var asked []string
+		record := func(req engine.Request, _ *engine.Result) { asked = append(asked, fmt.Sprint(req)) }
+		q := s.parse("service:json " + stages + " | stats count()")
+		q.Advise(s.ctx, altered{s.querier, record}, s.interval, q.NewAdvice())
+		asked = slices.DeleteFunc(asked, func(text string) bool { return !strings.Contains(text, `__error__!=""`) })
+		assert.Len(t, asked, want, stages)
+	}
+}
