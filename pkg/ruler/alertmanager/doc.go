@@ -16,6 +16,9 @@
 // retried with exponential backoff until they are delivered or replaced. So an outage of a receiver loses nothing until
 // the queue is full. Alerts that the receiver rejects (other 4xx) are dropped and counted.
 //
+// A request is bounded by the number of its alerts and by its bytes. If it is too large for a proxy all the same, its
+// alerts are sent in smaller requests, and that is no error. Only a single alert is rejected for its size.
+//
 // Tenants.Failure tells users that alerts do not arrive (failure.go). A failure lasts until a request succeeds. After
 // alerts were rejected, these alerts must arrive, or others five minutes later. Tenants.DeliveredSince lets the ruler
 // find the alerts that have fired and ended in between, of which Alertmanager notifies nobody.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -37,6 +38,20 @@ type statusError struct {
 
 func (e *statusError) Error() string { return "status " + e.text }
 
+var errCutOff = errors.New("the connection is closed on a large request")
+
+// isCutOff reports whether a request has ended without an answer before its timeout.
+func isCutOff(err error) bool {
+	var request *url.Error
+	return errors.As(err, &request) && !request.Timeout()
+}
+
+// isTooLarge reports whether a request was refused for its size.
+func isTooLarge(err error) bool {
+	var status *statusError
+	return errors.Is(err, errCutOff) || errors.As(err, &status) && status.code == http.StatusRequestEntityTooLarge
+}
+
 // reasonOf describes an error in fixed words. The error's own text may repeat credentials in any form, as when a proxy
 // echoes the request.
 func reasonOf(err error) string {
@@ -50,6 +65,8 @@ func reasonOf(err error) string {
 	switch {
 	case errors.As(err, &status):
 		return strings.TrimSpace(fmt.Sprintf("status %d %s", status.code, http.StatusText(status.code)))
+	case errors.Is(err, errCutOff):
+		return errCutOff.Error()
 	case errors.As(err, &lookup):
 		return unresolved
 	case errors.As(err, &certificate):
@@ -95,7 +112,10 @@ func (h *health) reject(reason string, batch []*Alert) {
 	defer h.mu.Unlock()
 	h.failLocked(reason)
 	h.lostAt = time.Now()
-	h.rejected = make(map[uint64]bool, len(batch))
+	// Large alerts are rejected one by one, so the earlier ones are kept, up to a bound.
+	if h.rejected == nil || len(h.rejected) >= batchSize {
+		h.rejected = map[uint64]bool{}
+	}
 	for _, a := range batch {
 		h.rejected[a.Labels.Hash()] = true
 	}

@@ -3,6 +3,8 @@ package alertmanager
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"testing"
 	"time"
 
@@ -36,4 +38,28 @@ func TestRealAlertmanagerBehindRedirects(t *testing.T) {
 		got = append(got, a.Labels["alertname"])
 	}
 	require.ElementsMatch(t, names, got)
+}
+
+// The empty list of alerts, which tells a proxy's bound from an outage, must be accepted by a real Alertmanager.
+func TestRealAlertmanagerBehindAProxyThatHangsUp(t *testing.T) {
+	t.Parallel()
+	am := testservers.StartAlertmanager(t)
+	address, err := url.Parse(am.URL)
+	require.NoError(t, err)
+	forward := httputil.NewSingleHostReverseProxy(address)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength > 64<<10 {
+			hangUp(w)
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	n, stop := start(t, nil, nil, proxy.URL)
+	defer stop()
+	alerts := append(sized("large", 1, 100<<10), sized("a", 50, 8<<10)...)
+	for i := range alerts {
+		alerts[i].EndsAt = time.Now().Add(time.Hour)
+	}
+	deliver(t, n, alerts)
+	require.Len(t, am.Alerts(t), 50)
 }

@@ -19,6 +19,12 @@ import (
 const (
 	// batchSize is the most alerts of one request.
 	batchSize = 256
+	// maxBodyBytes bounds a request with several alerts. It is half of what nginx accepts by default.
+	maxBodyBytes = 512 << 10
+	// smallBodyBytes is a size that every proxy accepts.
+	smallBodyBytes = 4 << 10
+	// cutOffAttempts is how often in a row a body must lose its connection to count as too large.
+	cutOffAttempts = 3
 	// drainTime bounds how long queued alerts are sent at shutdown.
 	drainTime = 5 * time.Second
 )
@@ -86,46 +92,102 @@ func (t *target) drain(ctx context.Context) {
 	}
 }
 
-// sendBatch sends the oldest alerts of the queue. It returns false if they must be retried.
+// sendBatch sends the oldest alerts of the queue in their order, in as many requests as their size needs. It returns
+// false if some must be retried.
 func (t *target) sendBatch(ctx context.Context) bool {
-	batch := t.queue.take(batchSize)
+	left := t.queue.take(batchSize)
 	defer t.queue.finish()
-	start := time.Now()
-	retry, err := t.n.post(ctx, t.endpoint, batch)
+	defer func() { t.n.metrics.length.WithLabelValues(t.n.tenant, t.name).Set(float64(t.queue.len())) }()
+	var arrived []*Alert
+	for limit := maxBodyBytes; len(left) > 0; {
+		var retry bool
+		body, count, err := encode(left, limit)
+		if err == nil {
+			retry, err = t.send(ctx, body)
+		}
+		if isTooLarge(err) && count > 1 {
+			limit = len(body) / 2
+			continue
+		}
+		t.record(left[:count], retry, err)
+		if retry {
+			t.n.drop(t.queue.putBack(left))
+			return false
+		}
+		if err == nil {
+			arrived = append(arrived, left[:count]...)
+		}
+		left = left[count:]
+	}
+	// Only now, or the first request would pass for the delivery of the alerts that still wait.
+	if len(arrived) > 0 {
+		t.health.succeed(arrived)
+	}
+	return true
+}
+
+// record counts and logs the result of a request.
+func (t *target) record(alerts []*Alert, retry bool, err error) {
 	m, user := t.n.metrics, t.n.tenant
-	m.latency.WithLabelValues(user, t.name).Observe(time.Since(start).Seconds())
 	if err == nil {
-		m.sent.WithLabelValues(user, t.name).Add(float64(len(batch)))
+		m.sent.WithLabelValues(user, t.name).Add(float64(len(alerts)))
 		m.lastSuccess.WithLabelValues(user, t.name).SetToCurrentTime()
 		if t.failing {
 			t.n.log.Info("Alertmanager reachable again", "alertmanager", t.name)
 		}
 		t.failing = false
-		t.health.succeed(batch)
-	} else {
-		m.errors.WithLabelValues(user, t.name).Add(float64(len(batch)))
-		if retry {
-			t.health.fail(reasonOf(err))
-			t.n.drop(t.queue.putBack(batch))
-		} else {
-			t.health.reject(reasonOf(err), batch)
-			m.dropped.WithLabelValues(user).Add(float64(len(batch)))
-		}
-		if !t.failing || !retry {
-			t.n.log.Error("cannot send alerts", "alertmanager", t.name, "alerts", len(batch), "tried_again", retry, "err", err)
-		}
-		t.failing = retry
+		return
 	}
-	m.length.WithLabelValues(user, t.name).Set(float64(t.queue.len()))
-	return err == nil || !retry
+	m.errors.WithLabelValues(user, t.name).Add(float64(len(alerts)))
+	if retry {
+		t.health.fail(reasonOf(err))
+	} else {
+		t.health.reject(reasonOf(err), alerts)
+		m.dropped.WithLabelValues(user).Add(float64(len(alerts)))
+	}
+	if !t.failing || !retry {
+		t.n.log.Error("cannot send alerts", "alertmanager", t.name, "alerts", len(alerts),
+			"first", alerts[0].Labels.Get("alertname"), "tried_again", retry, "err", err)
+	}
+	t.failing = retry
+}
+
+// encode returns a body with as many of the first alerts as fit into limit bytes, but at least one, and their count.
+func encode(alerts []*Alert, limit int) (body []byte, count int, _ error) {
+	for _, a := range alerts {
+		text, err := json.Marshal(a)
+		if err != nil && count == 0 {
+			return nil, 1, fmt.Errorf("cannot encode alert: %w", err)
+		}
+		if count > 0 && (err != nil || len(body)+len(text)+len(",]") > limit) {
+			break
+		}
+		body = append(append(body, ','), text...)
+		count++
+	}
+	body[0] = '['
+	return append(body, ']'), count, nil
+}
+
+// send posts a body. Some proxies close the connection on a body that is too large, without an answer. That differs
+// from an outage in that they answer an empty list of alerts, and from bad luck in that it happens each time.
+func (t *target) send(ctx context.Context, body []byte) (retry bool, err error) {
+	for range cutOffAttempts {
+		start := time.Now()
+		retry, err = t.n.post(ctx, t.endpoint, body)
+		t.n.metrics.latency.WithLabelValues(t.n.tenant, t.name).Observe(time.Since(start).Seconds())
+		if !isCutOff(err) || len(body) <= smallBodyBytes {
+			return retry, err
+		}
+		if _, down := t.n.post(ctx, t.endpoint, []byte("[]")); down != nil {
+			return retry, err
+		}
+	}
+	return false, fmt.Errorf("%w, here of %d bytes: %w", errCutOff, len(body), err)
 }
 
 // post sends one request. retry is true if the failure may be temporary.
-func (n *Notifier) post(ctx context.Context, endpoint string, batch []*Alert) (retry bool, err error) {
-	body, err := json.Marshal(batch)
-	if err != nil {
-		return false, fmt.Errorf("cannot encode alerts: %w", err)
-	}
+func (n *Notifier) post(ctx context.Context, endpoint string, body []byte) (retry bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, bytes.NewReader(body))

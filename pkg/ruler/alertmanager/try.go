@@ -44,6 +44,10 @@ func (n *Tenants) Try(ctx context.Context, tenant string, alert Alert) ([]Answer
 	if alert.Labels, keep = to.outgoing(alert.Labels); !keep {
 		return nil, ErrDropped
 	}
+	body, _, err := encode([]*Alert{&alert}, maxBodyBytes)
+	if err != nil {
+		return nil, err
+	}
 
 	endpoints, errs := discover(ctx, to.resolver, &cfg, map[string][]string{})
 	answers := make([]Answer, len(endpoints))
@@ -51,7 +55,7 @@ func (n *Tenants) Try(ctx context.Context, tenant string, alert Alert) ([]Answer
 	for i, endpoint := range endpoints {
 		requests.Go(func() {
 			answers[i].Address = PublicURL(endpoint)
-			if _, err := to.post(ctx, endpoint, []*Alert{&alert}); err != nil {
+			if _, err := to.post(ctx, endpoint, body); err != nil {
 				answers[i].Error = redact.Text(err.Error())
 			}
 		})
