@@ -177,24 +177,13 @@ func faults() []fault {
 // lasting one. Each of them happens in a namespace of its own.
 func TestAlertsTellPassingFromLastingFaults(t *testing.T) {
 	t.Parallel()
-	type object = map[string]any
-	var inputs, checks []object
+	var trial alertTrial
 	add := func(f fault, namespace, values string, least, most int) {
-		input := func(series, values string) {
-			name, labels, _ := strings.Cut(strings.TrimSuffix(series, "}"), "{")
-			series = fmt.Sprintf("%s{namespace=%q,%s}", name, namespace, labels)
-			inputs = append(inputs, object{"series": series, "values": values})
-		}
-		input(f.series, values)
+		trial.input(namespace, f.series, values)
 		for series, values := range f.others {
-			input(series, values)
+			trial.input(namespace, series, values)
 		}
-		minutes := fmt.Sprintf(`(sum(count_over_time(ALERTS{alertname="Logstore%s", alertstate="firing", `+
-			`namespace=%q}[1d])) or vector(0))`, f.alert, namespace)
-		checks = append(checks, object{
-			"expr":      fmt.Sprintf("%s < %d or %[1]s > %[3]d", minutes, least, most),
-			"eval_time": fmt.Sprint(lastMinute, "m"),
-		})
+		trial.expect(f.alert, namespace, lastMinute, least, most)
 	}
 	var tested []string
 	for _, f := range faults() {
@@ -205,15 +194,50 @@ func TestAlertsTellPassingFromLastingFaults(t *testing.T) {
 	}
 	_, names := hastyAlerts(t)
 	require.ElementsMatch(t, names, slices.Compact(tested))
+	trial.run(t, shippedAlerts(t))
+}
 
-	rules, err := filepath.Abs(filepath.Join(harness.Root, "deploy/helm/logstore/files/alerts.yaml"))
+func shippedAlerts(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(harness.Root, "deploy/helm/logstore/files/alerts.yaml"))
 	require.NoError(t, err)
+	return string(text)
+}
+
+type object = map[string]any
+
+// An alertTrial has series with one sample a minute, and the alerts that promtool must find for them.
+type alertTrial struct {
+	inputs []object
+	checks []object
+}
+
+func (a *alertTrial) input(namespace, series, values string) {
+	name, labels, _ := strings.Cut(strings.TrimSuffix(series, "}"), "{")
+	series = fmt.Sprintf("%s{namespace=%q,%s}", name, namespace, labels)
+	a.inputs = append(a.inputs, object{"series": series, "values": values})
+}
+
+// expect bounds the number of minutes in which an alert has fired until a minute.
+func (a *alertTrial) expect(alert, namespace string, until, least, most int) {
+	minutes := fmt.Sprintf(`(sum(count_over_time(ALERTS{alertname="Logstore%s", alertstate="firing", `+
+		`namespace=%q}[1w])) or vector(0))`, alert, namespace)
+	a.checks = append(a.checks, object{
+		"expr":      fmt.Sprintf("%s < %d or %[1]s > %[3]d", minutes, least, most),
+		"eval_time": fmt.Sprint(until, "m"),
+	})
+}
+
+func (a *alertTrial) run(t *testing.T, rules string) {
+	t.Helper()
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "rules.yaml"), []byte(rules), 0o600))
 	text, err := json.Marshal(object{
-		"rule_files": []string{rules},
-		"tests":      []object{{"interval": "1m", "input_series": inputs, "promql_expr_test": checks}},
+		"rule_files": []string{"rules.yaml"},
+		"tests":      []object{{"interval": "1m", "input_series": a.inputs, "promql_expr_test": a.checks}},
 	})
 	require.NoError(t, err)
-	file := filepath.Join(t.TempDir(), "test.yaml")
+	file := filepath.Join(dir, "test.yaml")
 	require.NoError(t, os.WriteFile(file, text, 0o600))
 	out, err := exec.Command(needs.Program(t, "promtool"), "test", "rules", file).CombinedOutput()
 	require.NoError(t, err, string(out))

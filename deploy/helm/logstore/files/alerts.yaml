@@ -3,6 +3,9 @@
 # One event keeps rate(...[5m]) above zero for five minutes. So `for` is longer than the window, and the difference is
 # how long a fault may last unreported. Only rules that must report a single event, or a state that does not pass by
 # itself, have no `for`.
+#
+# A counter shows a lasting fault only as often as something is tried. So the conditions with `offset` fire for failures
+# that recur. They cannot tell those from separate brief faults, and prefer to fire.
 groups:
   - name: logstore
     rules:
@@ -23,7 +26,12 @@ groups:
           summary: Prometheus cannot scrape {{ or $labels.pod $labels.instance }}
           description: The process is down, hung or unreachable. Check its log. If the member was removed permanently, remove it from Prometheus' targets.
       - alert: LogstoreDegradedWrites
-        expr: sum by (namespace) (rate(logstore_distributor_degraded_writes_total[5m])) > 0
+        expr: >-
+          sum by (namespace) (rate(logstore_distributor_degraded_writes_total[5m])) > 0
+          or sum by (namespace) (increase(logstore_distributor_degraded_writes_total[15m])) > 0
+          and sum by (namespace) (increase(logstore_distributor_degraded_writes_total[1h] offset 15m)) > 0
+          and sum by (namespace) (increase(logstore_distributor_degraded_writes_total[1h] offset 75m)) > 0
+          unless sum by (namespace) (logstore_distributor_under_replicated_streams) == 0
         for: 10m
         labels: {severity: critical}
         annotations:
@@ -31,7 +39,10 @@ groups:
           description: >-
             Too few members are healthy for the replication factor. If a disk fails now, its unflushed lines may be lost. Bring members back.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
       - alert: LogstoreIncompleteReads
-        expr: sum by (namespace) (rate(logstore_querier_incomplete_reads_total[5m])) > 0
+        expr: >-
+          sum by (namespace) (rate(logstore_querier_incomplete_reads_total[5m])) > 0
+          or sum by (namespace) (increase(logstore_querier_incomplete_reads_total[15m])) > 0
+          and sum by (namespace) (increase(logstore_querier_incomplete_reads_total[1d] offset 30m)) > 0
         for: 8m
         labels: {severity: critical}
         annotations:
@@ -40,14 +51,22 @@ groups:
             More members are down than there are spare replicas, or a member is unresponsive or rejects calls. The lines reappear when it recovers.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
       # The gauge remembers one message for ten minutes.
       - alert: LogstoreSplitByLabel
-        expr: max by (namespace) (logstore_ring_foreign_cluster_labels) > 0
+        expr: >-
+          max by (namespace) (logstore_ring_foreign_cluster_labels) > 0
+          or max by (namespace) (max_over_time(logstore_ring_foreign_cluster_labels[6m])) > 0
+          and max by (namespace) (max_over_time(logstore_ring_foreign_cluster_labels[1h] offset 20m)) > 0
         for: 13m
         labels: {severity: critical}
         annotations:
           summary: Received gossip with a different cluster label
           description: If it is a member of this cluster, the cluster is split. /memberlist shows both labels. Set memberlist.cluster_label to the same value on all members.
       - alert: LogstoreFlushFailing
-        expr: sum by (namespace, pod) (rate(loki_ingester_chunks_flush_failures_total[10m])) > 0
+        expr: >-
+          sum by (namespace, pod) (rate(loki_ingester_chunks_flush_failures_total[10m])) > 0
+          or sum by (namespace, pod) (increase(loki_ingester_chunks_flush_failures_total[20m])) > 0
+          and sum by (namespace, pod) (increase(loki_ingester_chunks_flush_failures_total[1h] offset 20m)) > 0
+          and sum by (namespace, pod) (increase(loki_ingester_chunks_flush_failures_total[1h] offset 80m)) > 0
+          unless sum by (namespace, pod) (increase(loki_ingester_chunks_flushed_total[20m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -84,6 +103,10 @@ groups:
           / sum by (namespace, route) (rate(loki_request_duration_seconds_count[5m])) > 0.05
           or sum by (namespace, route, pod, instance) (rate(loki_request_duration_seconds_count{route="ready", status_code=~"5.."}[5m]))
           / sum by (namespace, route, pod, instance) (rate(loki_request_duration_seconds_count[5m])) > 0.05
+          or sum by (namespace, route) (rate(loki_request_duration_seconds_count{route!="ready", status_code=~"5.."}[15m]))
+          / sum by (namespace, route) (rate(loki_request_duration_seconds_count[15m])) == 1
+          and sum by (namespace, route) (increase(loki_request_duration_seconds_count{status_code=~"5.."}[1h] offset 15m)) > 0
+          and sum by (namespace, route) (increase(loki_request_duration_seconds_count{status_code=~"5.."}[1h] offset 75m)) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -93,8 +116,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A request ended in a panic; the log has its stack
+      # A new pod finds damage on its disk before its first scrape, so its counter is never seen to grow.
       - alert: LogstoreCorruption
-        expr: increase(logstore_store_corrupt_chunks_total[1h]) > 0 or increase(logstore_store_lost_chunks_total[1h]) > 0 or increase(logstore_index_corrupt_files_total[1h]) > 0 or increase(loki_ingester_wal_corruptions_total[1h]) > 0
+        expr: >-
+          increase(logstore_store_corrupt_chunks_total[1h]) > 0 or increase(logstore_store_lost_chunks_total[1h]) > 0
+          or increase(logstore_index_corrupt_files_total[1h]) > 0 or increase(loki_ingester_wal_corruptions_total[1h]) > 0
+          or logstore_index_corrupt_files_total > 0 unless last_over_time(logstore_index_corrupt_files_total[1d] offset 1h)
+          or loki_ingester_wal_corruptions_total > 0 unless last_over_time(loki_ingester_wal_corruptions_total[1d] offset 1h)
         labels: {severity: warning}
         annotations:
           summary: Damaged data was found
@@ -148,12 +176,17 @@ groups:
         annotations:
           summary: Work of the compactor ({{ $labels.work }}) has been waiting for {{ $value | humanizeDuration }}
           description: Queries become slower, and with work=index retention and delete requests wait. The log of the member where loki_compactor_running is 1 has the error or the limit.
-      # The second condition is for passes that are further apart.
+      # The later conditions are for passes that are further apart. The series begins with the first failure, which
+      # increase() does not count.
       - alert: LogstoreRetentionStuck
         expr: >-
           (sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[20m])) > 0
           or sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[90m])) > 0
-          and sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[90m] offset 90m)) > 0)
+          and sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[90m] offset 90m)) > 0
+          or sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[3h])) > 0
+          and sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[2d] offset 3h) > 0
+          or loki_compactor_apply_retention_operation_total{status="failure"} offset 3h > 0 unless loki_compactor_apply_retention_operation_total{status="failure"} offset 2d)
+          unless sum by (namespace) (increase(loki_boltdb_shipper_compact_tables_operation_total{status="success"}[3h])) > 0)
           unless sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="success"}[3h])) > 0
         for: 30m
         labels: {severity: warning}
@@ -180,8 +213,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Rules of {{ $labels.rule_group }} of the tenant {{ $labels.user }} fail
-          description: New alerts of these rules may not fire, and firing ones do not resolve. /ui/#/rules shows the error.
+          summary: Rules of {{ $labels.rule_group }} of the tenant {{ $labels.user }} fail or skip data
+          description: >-
+            A rule that fails or has missing data may miss new alerts, and resolves none. An alerting rule that only skips unparsable lines,
+            or series beyond max_query_series, fires and resolves alerts for the rest. /ui/#/rules shows the error.
       - alert: LogstoreRulesNotLoaded
         expr: max by (namespace, pod, instance) (logstore_ruler_bad_rules) > 0
         for: 5m
@@ -200,7 +235,8 @@ groups:
         expr: >-
           sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[5m])) > 0
           or sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[15m])) > 0
-          and sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[15m] offset 15m)) > 0
+          and sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_dropped_total[1d] offset 15m) > 0
+          or loki_prometheus_notifications_dropped_total offset 15m > 0 unless loki_prometheus_notifications_dropped_total offset 2d)
           or sum by (namespace, pod, instance) (increase(loki_prometheus_notifications_errors_total[5m])) > 0
           or min by (namespace, pod, instance, user) (loki_prometheus_notifications_alertmanagers_discovered) == 0
         for: 8m
@@ -228,7 +264,11 @@ groups:
           summary: The users' file, the overrides, the ingest rules or the certificates of {{ or $labels.pod $labels.instance }} cannot be read
           description: The last good ones stay in force, but the member would not start again. The log says what is wrong.
       - alert: LogstoreLinesDiscarded
-        expr: sum by (namespace, tenant, reason) (rate(loki_discarded_samples_total[5m])) > 0
+        expr: >-
+          sum by (namespace, tenant, reason) (rate(loki_discarded_samples_total[5m])) > 0
+          or sum by (namespace, tenant, reason) (increase(loki_discarded_samples_total[20m])) > 0
+          and sum by (namespace, tenant, reason) (increase(loki_discarded_samples_total[1h] offset 20m)) > 0
+          and sum by (namespace, tenant, reason) (increase(loki_discarded_samples_total[1h] offset 80m)) > 0
         for: 15m
         labels: {severity: info}
         annotations:
