@@ -100,21 +100,16 @@ func (run *runner) confirmResolutions() bool {
 }
 
 // resolveRemoved tells Alertmanager that the alerts of a stopped runner have ended, because their rules were removed.
-// The alerts of a rule that another group of the tenant has go on, since that group sends them again.
 func (run *runner) resolveRemoved(got *loaded) {
-	elsewhere := func(rule *rules.Rule) bool {
-		for namespace, groups := range got.groups[run.key.tenant] {
-			for i := range groups {
-				g := &groups[i].group
-				isOwn := namespace == run.key.namespace && g.Name == run.key.group
-				if !isOwn && slices.ContainsFunc(g.Rules, rule.SameAlerts) {
-					return true
-				}
+	var others []*rules.Group
+	for namespace, groups := range got.groups[run.key.tenant] {
+		for i := range groups {
+			if g := &groups[i].group; namespace != run.key.namespace || g.Name != run.key.group {
+				others = append(others, g)
 			}
 		}
-		return false
 	}
-	if ended := run.eval.Resolutions(time.Now(), elsewhere); len(ended) > 0 {
+	if ended := run.eval.Resolutions(time.Now(), others); len(ended) > 0 {
 		run.r.deps.Notify(run.key.tenant, ended)
 	}
 	run.r.dirty.Store(true) // The saved state still has the alerts.

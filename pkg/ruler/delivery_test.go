@@ -21,21 +21,32 @@ func TestAlertOfARemovedRuleIsResolvedAtOnce(t *testing.T) {
 	remove := func(t *testing.T, _ *testCluster, m *member) {
 		require.NoError(t, m.DeleteGroup(t.Context(), "t", "ns", "g"))
 	}
+	move := func(change func(*rules.Group)) func(*testing.T, *testCluster, *member) {
+		return func(t *testing.T, c *testCluster, m *member) {
+			g := alerting(time.Hour)
+			g.Name = "h"
+			change(&g)
+			c.put(t, g)
+			remove(t, c, m)
+		}
+	}
 	for name, test := range map[string]struct {
 		change func(*testing.T, *testCluster, *member)
 		want   rules.State
 	}{
-		"the group is deleted":    {remove, rules.Inactive},
-		"the rule is renamed":     {edit(func(r *rules.Rule) { r.Alert = "B" }), rules.Inactive},
-		"a label is changed":      {edit(func(r *rules.Rule) { r.Labels["team"] = "bank" }), rules.Inactive},
-		"the query is changed":    {edit(func(r *rules.Rule) { r.Expr = "vector(2)" }), rules.Firing},
-		"the group is reassigned": {func(_ *testing.T, c *testCluster, _ *member) { c.own("b") }, rules.Firing},
-		"the group is renamed": {func(t *testing.T, c *testCluster, m *member) {
-			g := alerting(time.Hour)
-			g.Name = "h"
-			c.put(t, g)
-			remove(t, c, m)
-		}, rules.Firing},
+		"the group is deleted":               {remove, rules.Inactive},
+		"the rule is renamed":                {edit(func(r *rules.Rule) { r.Alert = "B" }), rules.Inactive},
+		"a label is changed":                 {edit(func(r *rules.Rule) { r.Labels["team"] = "bank" }), rules.Inactive},
+		"the query is changed":               {edit(func(r *rules.Rule) { r.Expr = "vector(2)" }), rules.Firing},
+		"the group is reassigned":            {func(_ *testing.T, c *testCluster, _ *member) { c.own("b") }, rules.Firing},
+		"the group is renamed":               {move(func(*rules.Group) {}), rules.Firing},
+		"the rule moves, with another query": {move(func(g *rules.Group) { g.Rules[0].Expr = "vector(2)" }), rules.Firing},
+		"a label moves to the new group": {move(func(g *rules.Group) {
+			g.Labels, g.Rules[0].Labels = g.Rules[0].Labels, nil
+		}), rules.Firing},
+		"the new group adds a label": {move(func(g *rules.Group) {
+			g.Labels = map[string]string{"env": "prod"}
+		}), rules.Inactive},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

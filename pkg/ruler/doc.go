@@ -35,7 +35,8 @@
 // # Delivery
 //
 // A member that cannot deliver a tenant's alerts says so in the status of each group that it evaluates, so any member
-// can warn of it. The alerts of a removed rule are resolved at once (delivery.go).
+// can warn of it. The alerts of a removed rule are resolved at once, unless a rule of another group may renew them
+// (delivery.go).
 //
 // Alerts may quote lines that are deleted later. So the saved state has a resolved alert only until it is delivered,
 // and the copy of a former owner loses its alerts once the group has been evaluated elsewhere (old_copies.go).

@@ -225,7 +225,7 @@ type Error struct {
 // Error returns what could not be read, which an aggregated series does not show, and how to avoid the error.
 func (e *Error) Error() string {
 	series := labels.NewBuilder(e.Series).Del(errorLabel, errorDetailsLabel).Labels()
-	return fmt.Sprintf("pipeline error: '%s' for series: '%s': %s. Use a label filter to intentionally skip this error "+
+	return fmt.Sprintf(beforeKind+"%s"+beforeSeries+"%s': %s. Use a label filter to intentionally skip this error "+
 		"(e.g. | __error__!=\"%s\"), or match empty errors to skip all of them (e.g. | __error__=\"\"). "+
 		"The label filter can also be specified after unwrap (e.g. | unwrap latency | __error__=\"\").",
 		e.Kind, truncate.Short(series.String()), strings.TrimSuffix(e.Details, "."), e.Kind)

@@ -49,10 +49,15 @@ func TestTooManySeries(t *testing.T) {
 	require.Contains(t, b.e.Status("").Rules[0].LastError, "5 of 8 series were skipped")
 	require.Contains(t, res.Alerts[0].Annotations.Get(incompleteAnnotation), "max_query_series is 3")
 
-	b.set(customers("abcd")...)
+	b.set(customers("abcdw")...)
 	b.at(2 * time.Minute)
 	b.at(3 * time.Minute)
-	require.Equal(t, "vwx", b.firing(), "nothing is resolved, and nothing added")
+	require.Equal(t, "abw", b.firing(), "alerts that end make room")
+
+	b.e.opts.MaxSeries = func() int { return 2 }
+	b.at(3*time.Minute + time.Second)
+	require.Equal(t, "abw", b.firing(), "no alert ends to make room")
+	require.Contains(t, b.e.Status("").Rules[0].LastError, "2 of 5 series were skipped")
 
 	b.set(customers("w")...)
 	require.Zero(t, b.at(4*time.Minute).Failed)
@@ -67,47 +72,46 @@ func TestGroupLimitCountsSkippedSeries(t *testing.T) {
 	require.Equal(t, "exceeded limit of 4 with 5 alerts", b.e.Status("").Rules[0].LastError)
 }
 
-// TestAlertsStayBoundedWhileLinesAreSkipped uses a label that makes a new alert of one series at each evaluation.
-func TestAlertsStayBoundedWhileLinesAreSkipped(t *testing.T) {
-	const expr = `expr: 'sum(count_over_time({app="web"} | json [1m]))'`
-	b := benchOfThree(t, `rules: [{alert: A, `+expr+`, labels: {customer: "{{ $value }}"}}, {record: r, `+expr+`}]`)
-	for i := range 6 {
-		query := func(_ context.Context, text string, _ time.Time) ([]Sample, error) {
-			if !strings.Contains(text, errorLabel) {
-				return nil, fmt.Errorf("%w in a line", engine.ErrPipeline)
-			}
-			return []Sample{{Value: float64(i)}}, nil
+// evalSkipping evaluates a group whose queries fail unless they skip unparsable lines.
+func (b *bench) evalSkipping(minute int, samples []Sample, gap error) {
+	query := func(_ context.Context, text string, _ time.Time) ([]Sample, error) {
+		if !strings.Contains(text, errorLabel) {
+			return nil, fmt.Errorf("%w in a line", engine.ErrPipeline)
 		}
-		b.e.Eval(t.Context(), epoch.Add(time.Duration(i)*time.Minute), query)
+		return samples, gap
 	}
-	require.Equal(t, "012", b.firing())
-	status := b.e.Status("").Rules
-	require.Contains(t, status[0].LastError, "further alerts were skipped")
-	require.Equal(t, "pipeline error in a line", status[1].LastError, "a recording rule skips nothing")
+	b.e.Eval(b.t.Context(), epoch.Add(time.Duration(minute)*time.Minute), query)
 }
 
-func TestGroupLimitHoldsWhileLinesAreSkipped(t *testing.T) {
-	const rules = `rules: [{alert: A, expr: 'sum by (customer) (count_over_time({app="web"} | json [1m]))'}]`
-	for _, c := range []struct {
-		limit, maxSeries int
-		firing, why      string
+func TestOnlyMissingDataAndTheGroupLimitHoldAlertsWhileLinesAreSkipped(t *testing.T) {
+	const expr = `expr: 'sum by (customer) (count_over_time({app="web"} | json [1m]))'`
+	b := benchOfThree(t, `limit: 2, rules: [{alert: A, `+expr+`}, {record: r, `+expr+`}]`)
+	missing := &IncompleteError{Warnings: []string{"a member is missing"}}
+	for minute, step := range []struct {
+		found       string
+		gap         error
+		firing, why string
 	}{
-		{2, 3, "ab", "has 2 (the limit of its group)"},
-		{2, 0, "ab", "has 2 (the limit of its group)"},
-		{4, 3, "abc", "has 3 (max_query_series)"},
+		{"ab", nil, "ab", "were skipped"},
+		{"c", nil, "c", "were skipped"},
+		{"d", missing, "cd", "a member is missing"},
+		{"efg", nil, "cd", "exceeded limit of 2"},
+		{"", nil, "", "were skipped"},
 	} {
-		b := newBench(t, fmt.Sprintf("groups: [{name: g, limit: %d, %s}]", c.limit, rules))
-		b.e.opts.MaxSeries = func() int { return c.maxSeries }
-		for i, sample := range customers("abcdef") {
-			query := func(_ context.Context, text string, _ time.Time) ([]Sample, error) {
-				if !strings.Contains(text, errorLabel) {
-					return nil, engine.ErrPipeline
-				}
-				return []Sample{sample}, nil
-			}
-			b.e.Eval(t.Context(), epoch.Add(time.Duration(i)*time.Minute), query)
-		}
-		require.Equal(t, c.firing, b.firing())
-		require.Contains(t, b.e.Status("").Rules[0].LastError, c.why)
+		b.evalSkipping(minute, customers(step.found), step.gap)
+		status := b.e.Status("").Rules
+		require.Equal(t, step.firing, b.firing())
+		require.Contains(t, status[0].LastError, step.why)
+		require.Equal(t, "pipeline error in a line", status[1].LastError, "a recording rule skips nothing")
 	}
+}
+
+func TestSeriesThatDifferOnlyInInvalidBytesShareAnAlert(t *testing.T) {
+	b := benchOfThree(t, "rules: [{alert: A, expr: vector(1)}]")
+	b.set(
+		Sample{Labels: labels.FromStrings("customer", "\xfc\xdf")},
+		Sample{Labels: labels.FromStrings("customer", "\xe4\xdf")},
+	)
+	require.Zero(t, b.at(0).Failed)
+	require.Equal(t, "\ufffd\ufffd", b.firing())
 }

@@ -7,6 +7,7 @@
 //   - namespace: a named set of groups. In a directory of rules it is a file.
 //   - Evaluator: a group with its state: the pending and firing Alerts, and the series that were recorded last. When a
 //     series ends, the Evaluator returns a staleness marker.
+//   - namesakes: rules with the same type, name and labels (namesakes.go).
 //   - Snapshot: this state in a form that can be saved.
 //
 // The rules mean the same as in Prometheus' package rules, with four differences:
@@ -16,8 +17,8 @@
 //     such database, so the library cannot be used. It would also bring PromQL's dependency analysis, Alertmanager's
 //     models and service discovery.
 //   - A rule that fails, or exceeds the limit of its group, keeps its alerts, and they are still sent (due.go).
-//   - An alerting rule that meets unparsable lines (unparsable.go) or too many series (alert_result.go) fires for what
-//     it could compute, and resolves nothing.
+//   - An alerting rule that meets unparsable lines (unparsable.go) or too many series (alert_result.go) skips them. It
+//     fires and resolves by the rest, and shows an error.
 //   - If one group of a file does not parse, the other groups of the file still work.
 //
 // Prometheus' own package expands the templates, so every function and text is the same. Templates can also read

@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"maps"
+	"slices"
 	"time"
 )
 
@@ -22,8 +22,8 @@ func (e *Evaluator) Due(now time.Time) []DueAlert {
 
 	var out []DueAlert
 	for _, st := range e.rules {
-		for _, a := range st.active {
-			if !a.needsSending(now, e.opts.ResendDelay) {
+		for h, a := range st.active {
+			if !a.needsSending(now, e.opts.ResendDelay) || a.State == Inactive && e.isActiveLocked(h) {
 				continue
 			}
 			a.LastSentAt = now
@@ -33,6 +33,12 @@ func (e *Evaluator) Due(now time.Time) []DueAlert {
 		}
 	}
 	return out
+}
+
+// isActiveLocked reports whether any rule has the alert with a hash, pending or firing. No other rule may then resolve
+// it, because Alertmanager knows an alert only by its labels.
+func (e *Evaluator) isActiveLocked(h uint64) bool {
+	return slices.ContainsFunc(e.rules, func(st *ruleState) bool { return st.active[h] != nil && st.active[h].State != Inactive })
 }
 
 // ConfirmResolutions notes that the alerts which Due has returned so far have arrived. Snapshots then leave out the
@@ -57,16 +63,17 @@ func (e *Evaluator) ResendPeriod() time.Duration {
 	return min(e.interval, max(e.opts.ResendDelay, time.Second))
 }
 
-// Resolutions returns the alerts that Alertmanager may still have as firing, resolved at now. It leaves out the rules
-// for which goesOn is true, and changes no state. It is called when the evaluations have ended for good.
-func (e *Evaluator) Resolutions(now time.Time, goesOn func(*Rule) bool) []DueAlert {
+// Resolutions returns the alerts that Alertmanager may still have as firing, resolved at now. It is called when the
+// evaluations have ended for good, and changes no state. It leaves out a rule with a namesake in one of the other
+// groups: that one may renew the alerts, which expire if it does not.
+func (e *Evaluator) Resolutions(now time.Time, others []*Group) []DueAlert {
 	offset := e.offset()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
 	var out []DueAlert
 	for _, st := range e.rules {
-		if len(st.active) == 0 || goesOn(&st.rule) {
+		if len(st.active) == 0 || slices.ContainsFunc(others, st.hasNamesakeIn) {
 			continue
 		}
 		for _, a := range st.active {
@@ -78,9 +85,4 @@ func (e *Evaluator) Resolutions(now time.Time, goesOn func(*Rule) bool) []DueAle
 		}
 	}
 	return out
-}
-
-// SameAlerts reports whether two rules make alerts with the same labels, if their groups add the same labels.
-func (r *Rule) SameAlerts(other Rule) bool {
-	return r.Alert == other.Alert && r.Expr == other.Expr && maps.Equal(r.Labels, other.Labels)
 }

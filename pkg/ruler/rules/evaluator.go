@@ -95,6 +95,7 @@ type ruleState struct {
 	expr   syntax.Expr
 	query  string
 	labels map[string]string // the group's and the rule's
+	id     ruleID
 	// warning says why the rule may not do what was meant.
 	warning string
 
@@ -114,17 +115,16 @@ func NewEvaluator(g Group, opts Options) *Evaluator {
 	if e.interval <= 0 {
 		e.interval = opts.DefaultInterval
 	}
+	namesakes := map[string]int{}
 	for _, r := range g.Rules {
-		st := &ruleState{rule: r, query: r.Expr, active: alerts{}, labels: map[string]string{}}
+		st := &ruleState{rule: r, query: r.Expr, active: alerts{}, labels: g.labelsOf(&r), series: map[string]labels.Labels{}}
 		if expr, err := syntax.Parse(r.Expr); err == nil {
 			st.expr, st.query = expr, expr.String()
 			st.warning = missedEventWarning(expr, time.Duration(r.For), e.interval)
 		}
-		for _, set := range []map[string]string{g.Labels, r.Labels} {
-			for name, v := range set {
-				st.labels[name] = v
-			}
-		}
+		name := g.nameOf(&r)
+		st.id = ruleID{Key: fmt.Sprintf("%s %d", name, namesakes[name]), Expr: st.query}
+		namesakes[name]++
 		e.rules = append(e.rules, st)
 		if r.Alert != "" {
 			e.alertingRules++
@@ -214,23 +214,22 @@ func (e *Evaluator) evalRule(ctx context.Context, st *ruleState, ts time.Time, q
 }
 
 func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, query QueryFunc, res *Result) error {
-	result, err := st.queryAlerts(ctx, query, ts.Add(-e.offset()))
+	e.mu.Lock()
+	alerting := st.active.series()
+	e.mu.Unlock()
+	result, err := st.queryAlerts(ctx, query, ts.Add(-e.offset()), alerting)
 	if err != nil {
 		return err
 	}
 	if limit := e.group.Limit; limit > 0 && len(result.samples) > limit {
 		return fmt.Errorf("exceeded limit of %d with %d alerts", limit, len(result.samples))
 	}
-	maxSeries := 0
 	if e.opts.MaxSeries != nil {
-		maxSeries = e.opts.MaxSeries()
+		result.cutTo(e.opts.MaxSeries(), alerting)
 	}
-	e.mu.Lock()
-	result.cutTo(maxSeries, st.active)
-	e.mu.Unlock()
 	e.lines.grantShare(e.interval, e.alertingRules)
 	found := make(alerts, len(result.samples))
-	var order []uint64
+	seen := make(map[uint64]bool, len(result.samples))
 	b := labels.NewBuilder(labels.EmptyLabels())
 	var templateErr, linesErr error
 	for _, s := range result.samples {
@@ -249,11 +248,12 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 		linesErr = cmp.Or(linesErr, x.lines.err)
 		set := b.Labels()
 		h := set.Hash()
-		if _, ok := found[h]; ok {
+		if seen[h] {
 			return ErrDuplicateAlert
 		}
-		order = append(order, h)
-		found[h] = &Alert{Labels: set, Annotations: annotations, Series: s.Labels, State: Pending, Value: s.Value, ActiveAt: ts}
+		seen[h] = true
+		set = asSent(set) // Series that differ only in invalid bytes share an alert, as they do in Alertmanager.
+		found[set.Hash()] = &Alert{Labels: set, Annotations: annotations, Series: s.Labels, State: Pending, Value: s.Value, ActiveAt: ts}
 	}
 	if linesErr != nil {
 		e.opts.Logger.Warn("cannot look up the lines of an alert", "group", e.group.Name, "rule", st.rule.Alert, "err", linesErr)
@@ -263,8 +263,8 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	err = result.applyGaps(st.active, found, order, maxSeries, e.group.Limit)
-	if st.skipping = ""; result.skipped {
+	err = result.applyGaps(st.active, found)
+	if st.skipping = ""; result.skipsLines {
 		st.skipping = result.expr.String()
 	}
 	res.Changed = st.active.advance(found, &st.rule, ts) || res.Changed

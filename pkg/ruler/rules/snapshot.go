@@ -2,7 +2,6 @@ package rules
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -10,6 +9,8 @@ import (
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/pipeline"
 )
 
 // Snapshot is the state of a group.
@@ -19,9 +20,9 @@ type Snapshot struct {
 	Rules []RuleSnapshot `json:"rules,omitempty"`
 }
 
-// RuleSnapshot is the state of a rule. Key identifies the rule even after the group has changed.
+// RuleSnapshot is the state of a rule. Its ID finds the rule even after the group has changed.
 type RuleSnapshot struct {
-	Key     string          `json:"key"`
+	ruleID
 	Alerts  []AlertSnapshot `json:"alerts,omitempty"`
 	Series  []labels.Labels `json:"series,omitempty"`
 	History []Incident      `json:"history,omitempty"`
@@ -45,12 +46,16 @@ func (e *Evaluator) Snapshot() Snapshot {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	out := Snapshot{Last: e.last}
-	for i, st := range e.rules {
+	namesakes := map[string]int{}
+	for _, st := range e.rules {
+		namesakes[st.id.name()]++
+	}
+	for _, st := range e.rules {
 		// The next owner of the group cannot know what this member has delivered since the last evaluation.
 		st.active.trackDelivery(e.opts.DeliveredSince)
-		rs := RuleSnapshot{Key: e.ruleKey(i), History: st.history}
+		rs := RuleSnapshot{ruleID: st.id, History: st.history}
 		if st.err != nil {
-			rs.Error, rs.FailedExpr = st.err.Error(), st.rule.Expr
+			rs.Error, rs.FailedExpr = withoutValues(st.err), st.rule.Expr
 		}
 		for _, h := range slices.Sorted(maps.Keys(st.active)) {
 			a := st.active[h]
@@ -64,7 +69,8 @@ func (e *Evaluator) Snapshot() Snapshot {
 				rs.Series = append(rs.Series, st.series[key])
 			}
 		}
-		if len(rs.Alerts) > 0 || len(rs.Series) > 0 || len(rs.History) > 0 || rs.Error != "" {
+		// A quiet namesake is listed, too, or Restore would take it for an edit of another.
+		if len(rs.Alerts) > 0 || len(rs.Series) > 0 || len(rs.History) > 0 || rs.Error != "" || namesakes[st.id.name()] > 1 {
 			out.Rules = append(out.Rules, rs)
 		}
 	}
@@ -81,7 +87,7 @@ func (s Snapshot) HistoryOnly() Snapshot {
 	out := Snapshot{Last: s.Last}
 	for _, rule := range s.Rules {
 		if len(rule.History) > 0 {
-			out.Rules = append(out.Rules, RuleSnapshot{Key: rule.Key, History: rule.History})
+			out.Rules = append(out.Rules, RuleSnapshot{ruleID: rule.ruleID, History: rule.History})
 		}
 	}
 	return out
@@ -101,46 +107,36 @@ func (e *Evaluator) Progress() (last time.Time, counts bool) {
 	return e.last, counts
 }
 
-// ruleKey identifies a rule by its type, name and labels. Equal ones are numbered.
-func (e *Evaluator) ruleKey(i int) string {
-	name := func(st *ruleState) string {
-		return strconv.FormatBool(st.rule.Alert != "") + " " + st.rule.Name() + " " + labels.FromMap(st.labels).String()
-	}
-	n, key := 0, name(e.rules[i])
-	for _, st := range e.rules[:i] {
-		if name(st) == key {
-			n++
-		}
-	}
-	return fmt.Sprintf("%s %d", key, n)
-}
-
 // CopyState moves the state from another version of the group. It returns staleness markers for the series of removed
 // rules.
 func (e *Evaluator) CopyState(from *Evaluator, ts time.Time) []Sample {
-	states := map[string]*ruleState{}
 	from.mu.Lock()
 	defer from.mu.Unlock()
-	for i, st := range from.rules {
-		states[from.ruleKey(i)] = st
-	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.last = from.last
-	for i, st := range e.rules {
-		old := states[e.ruleKey(i)]
-		if old == nil {
-			// Other labels make other alerts, but a rule whose severity was edited keeps its history.
-			if len(e.rules) == len(from.rules) && from.rules[i].rule.Alert == st.rule.Alert {
-				st.history = from.rules[i].history
-			}
-			continue
+	var former []ruleID
+	for i, old := range from.rules {
+		former = append(former, old.id)
+		// Other labels make other alerts, but a rule whose severity was edited keeps its history.
+		if len(e.rules) == len(from.rules) && e.rules[i].rule.Alert == old.rule.Alert && e.rules[i].id.name() != old.id.name() {
+			e.rules[i].history = old.history
 		}
-		st.active, st.series, st.history = old.active, old.series, old.history
+	}
+	for _, pair := range e.successors(former) {
+		st, old := pair.successor, from.rules[pair.former]
+		for _, a := range old.active {
+			st.active.inherit(a)
+		}
+		maps.Copy(st.series, old.series)
+		st.history = old.history
 		if st.rule.Expr == old.rule.Expr {
 			st.err, st.evaluated, st.last, st.took = old.err, old.evaluated, old.last, old.took
 		}
 		old.active, old.series = alerts{}, nil
+	}
+	for _, old := range from.rules {
+		maps.DeleteFunc(old.active, func(h uint64, _ *Alert) bool { return e.isActiveLocked(h) })
 	}
 	var out []Sample
 	for _, st := range from.rules {
@@ -159,16 +155,13 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 	tolerated := !s.Last.IsZero() && down-e.interval <= max(e.opts.OutageTolerance, e.interval)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	byKey := map[string]*ruleState{}
-	for i, st := range e.rules {
-		byKey[e.ruleKey(i)] = st
+	var former []ruleID
+	for i := range s.Rules {
+		former = append(former, s.Rules[i].ruleID)
 	}
 	e.last = s.Last
-	for _, rs := range s.Rules {
-		st := byKey[rs.Key]
-		if st == nil {
-			continue
-		}
+	for _, pair := range e.successors(former) {
+		st, rs := pair.successor, &s.Rules[pair.former]
 		if st.history = rs.History; !tolerated {
 			continue
 		}
@@ -178,7 +171,6 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 		for _, a := range rs.Alerts {
 			st.restore(a, down, e.interval, e.opts.GracePeriod, s.Last, ts)
 		}
-		st.series = make(map[string]labels.Labels, len(rs.Series))
 		for _, set := range rs.Series {
 			st.series[string(set.Bytes(nil))] = set
 		}
@@ -207,5 +199,9 @@ func (st *ruleState) restore(saved AlertSnapshot, down, interval, grace time.Dur
 			a.ActiveAt = a.ActiveAt.Add(down)
 		}
 	}
-	st.active[a.Labels.Hash()] = &a
+	// The state of an older release may quote a line here.
+	if text := a.Annotations.Get(incompleteAnnotation); text != "" {
+		a.Annotations = labels.NewBuilder(a.Annotations).Set(incompleteAnnotation, pipeline.WithoutValues(text)).Labels()
+	}
+	st.active.inherit(&a)
 }

@@ -55,7 +55,7 @@ func newExpander(alert string, s Sample, opts *Options, ts time.Time, query Quer
 		query: func(ctx context.Context, text string, ts time.Time) (promql.Vector, error) {
 			samples, err := query(ctx, text, ts)
 			if !hasSamples(err) {
-				return nil, err
+				return nil, errors.New(withoutValues(err))
 			}
 			vector := make(promql.Vector, len(samples))
 			for i, s := range samples {

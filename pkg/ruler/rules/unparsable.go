@@ -18,15 +18,18 @@ import (
 // text changes, so caches and members of other releases need to know nothing of that.
 //
 // Skipping lines can itself fire a rule: absent_over_time, a count below a threshold, or the right side of unless
-// would report that a service is silent while it prints stack traces. So a series fires only if the rule also returns
-// it when these lines are counted.
+// would report that a service is silent while it prints stack traces. So a series gets an alert only if the rule also
+// returns it when these lines are counted. An alert that it has goes on: a stack trace is no sign of recovery.
 
-// queryAlerts runs the query of an alerting rule.
-func (st *ruleState) queryAlerts(ctx context.Context, query QueryFunc, at time.Time) (alertResult, error) {
+// queryAlerts runs the query of an alerting rule. alerting has the series of its alerts.
+func (st *ruleState) queryAlerts(
+	ctx context.Context, query QueryFunc, at time.Time, alerting seriesSet,
+) (alertResult, error) {
 	res := alertResult{expr: st.expr}
 	ask := func(text string) ([]Sample, error) {
 		samples, err := query(withAllSeries(ctx), text, at)
 		if incomplete, ok := errors.AsType[*IncompleteError](err); ok {
+			res.lacksData = true
 			res.warn(incomplete.Warnings...)
 			return samples, nil
 		}
@@ -44,20 +47,21 @@ func (st *ruleState) queryAlerts(ctx context.Context, query QueryFunc, at time.T
 	if res.samples, err = ask(skipping.String()); err != nil {
 		return res, cause // Its cure also spares the further queries.
 	}
-	if len(res.samples) > 0 && counting.String() != skipping.String() {
-		confirmed, err := ask(counting.String())
+	isNew := func(s Sample) bool { return !alerting.has(s) }
+	if slices.ContainsFunc(res.samples, isNew) && counting.String() != skipping.String() {
+		counted, err := ask(counting.String())
 		if err != nil {
 			return res, cause
 		}
-		series := make(map[uint64]bool, len(confirmed))
-		for _, s := range confirmed {
-			series[s.Labels.Hash()] = true
+		confirmed := make(seriesSet, len(counted))
+		for _, s := range counted {
+			confirmed.add(s.Labels)
 		}
-		res.samples = slices.DeleteFunc(res.samples, func(s Sample) bool { return !series[s.Labels.Hash()] })
+		res.samples = slices.DeleteFunc(res.samples, func(s Sample) bool { return isNew(s) && !confirmed.has(s) })
 	}
 	res.expr = skipping
-	res.skipped = true
-	res.warn("lines that cannot be parsed were skipped: " + cause.Error())
+	res.skipsLines = true
+	res.warn("lines that cannot be parsed were skipped: " + withoutValues(cause))
 	return res, nil
 }
 

@@ -1,0 +1,101 @@
+package rules
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+)
+
+// namesakesOf returns a group with a rule for each word, such as shop>1.
+func namesakesOf(words string) Group {
+	g := Group{Name: "g"}
+	for word := range strings.FieldsSeq(words) {
+		apps, threshold, _ := strings.Cut(word, ">")
+		expr := fmt.Sprintf(`rate({app=~%q}[1m]) > %s`, apps, threshold)
+		g.Rules = append(g.Rules, Rule{Alert: "A", Expr: expr, For: Duration(2 * time.Minute)})
+	}
+	return g
+}
+
+func onlyShopFails(_ context.Context, text string, _ time.Time) ([]Sample, error) {
+	if !strings.Contains(text, "shop") {
+		return nil, nil
+	}
+	return []Sample{{Labels: labels.FromStrings("app", "shop")}}, nil
+}
+
+func firingShop(t *testing.T, words string) *watched {
+	w := watch(t, namesakesOf(words), 0)
+	w.evaluate(epoch.Add(-3*time.Minute), onlyShopFails)
+	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+	require.Len(t, w.changes, 1)
+	w.changes = nil
+	return w
+}
+
+func TestEditsOfNamesakesResolveNoAlert(t *testing.T) {
+	for _, c := range []struct {
+		before, after string
+		// firing is the position of the rule that goes on with the alert, or -1 if a rule begins to wait.
+		firing int
+	}{
+		{"mail>0 shop>0", "shop>0", 0},
+		{"shop>0", "mail>0 shop>0", 1},
+		{"mail>0 shop>0", "shop>0 mail>0", 0},
+		{"mail>0 shop>0", "mail>1 shop>1", 1},
+		{"mail>0 shop>0", "shop>1", 0},
+		{"shop>0", "mail>0 shop>1", 1},
+		{"shop>0", "mail>0 shop>0<9", 1},
+		{"mail>0 shop>0", "a|mail>0 a|shop>0", 1},
+		{"mail>0 shop>0", "mail|shop>0", 0},
+		{"shop>1 shop>10", "shop>10", 0},
+		{"mail|shop>0", "mail>0 shop>5", -1},
+	} {
+		for _, change := range []func(*watched, Group, time.Time){(*watched).edit, (*watched).restart} {
+			w := firingShop(t, c.before)
+			change(w, namesakesOf(c.after), epoch)
+			w.evaluate(epoch, onlyShopFails)
+			require.Empty(t, w.changes, c)
+			for i, rule := range w.e.Status("").Rules {
+				require.Equal(t, i == c.firing, rule.State == "firing", c)
+			}
+			w.evaluate(epoch.Add(time.Minute), func(context.Context, string, time.Time) ([]Sample, error) {
+				return nil, nil
+			})
+			require.Empty(t, w.firing, "the alert still ends: %v", c)
+		}
+	}
+}
+
+func TestRemovedNamesakeLeavesNoAlertToAnother(t *testing.T) {
+	w := firingShop(t, "shop>0 mail>0")
+	w.edit(namesakesOf("mail>0"), epoch)
+	require.Empty(t, w.firing, "it ends at once")
+
+	w = firingShop(t, "shop>0 mail>0")
+	w.restart(namesakesOf("mail>0"), epoch)
+	require.Empty(t, *w.e.Status("").Rules[0].Alerts)
+}
+
+func TestStateWithoutExpressionsIsFoundByPosition(t *testing.T) {
+	const words = "mail>0 shop>0 web>0"
+	saved := jsonOf(t, firingShop(t, words).e.Snapshot())
+	older := regexp.MustCompile(`,"expr":".*? 0\)"`).ReplaceAllString(saved, "")
+	require.NotContains(t, older, "expr")
+	require.Contains(t, older, `"key":"true A {} 1"`)
+
+	var s Snapshot
+	require.NoError(t, json.Unmarshal([]byte(older), &s))
+	e := watch(t, namesakesOf(words), 0).e
+	e.Restore(s, epoch)
+	for i, rule := range e.Status("").Rules {
+		require.Equal(t, i == 1, rule.State == "firing")
+	}
+}
