@@ -75,8 +75,8 @@ type Deps struct {
 	Notify func(tenant string, alerts []rules.DueAlert)
 	// Undelivered returns why this member does not deliver the alerts of a tenant, or nil; it may be nil.
 	Undelivered func(tenant string) *rules.Undelivered
-	// DeliveredSince reports whether this member has delivered alerts of a tenant since a time; it may be nil.
-	DeliveredSince func(tenant string, since time.Time) bool
+	// DeliveredSince reports whether this member has delivered an alert of a tenant since a time; it may be nil.
+	DeliveredSince func(tenant string, alert labels.Labels, since time.Time) bool
 	// AllDelivered reports whether all alerts of a tenant that Notify has got have arrived; nil: they always have.
 	AllDelivered func(tenant string) bool
 	// Record stores samples. It returns when they are durable, or an error.

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/iolock"
 	"logstore/internal/membudget"
 	"logstore/pkg/model/tenant"
@@ -324,8 +326,8 @@ func (r *Ruler) options(id string) rules.Options {
 		MaxSeries:   func() int { return r.deps.Limits.For(id).MaxQuerySeries },
 		Logs:        r.deps.Logs,
 		Logger:      r.log.With("tenant", id),
-		DeliveredSince: func(since time.Time) bool {
-			return r.deps.DeliveredSince == nil || r.deps.DeliveredSince(id, since)
+		DeliveredSince: func(alert labels.Labels, since time.Time) bool {
+			return r.deps.DeliveredSince == nil || r.deps.DeliveredSince(id, alert, since)
 		},
 	}
 }

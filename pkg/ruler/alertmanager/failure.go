@@ -13,11 +13,16 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
 )
 
 // lossMemory is how long dropped alerts are reported although other alerts arrive. An alert that still matters is sent
 // again within that time.
 const lossMemory = 5 * time.Minute
+
+// maxRejected bounds the rejected alerts that are remembered one by one.
+const maxRejected = 10000
 
 const unresolved = "the host name does not resolve"
 
@@ -83,12 +88,12 @@ func reasonOf(err error) string {
 type health struct {
 	mu      sync.Mutex
 	failure Failure // zero while alerts arrive
-	// lostAt is when alerts were last dropped. rejected has the hashes of those alerts that were last rejected, and
-	// overflowed is set if a full queue has dropped any.
+	// lostAt is when alerts were last dropped. rejected has the hashes of the rejected alerts, and overflowed is
+	// set if others were dropped: by a full queue, or beyond maxRejected.
 	lostAt     time.Time
 	rejected   map[uint64]bool
 	overflowed bool
-	// deliveredAt is when a batch has last arrived and left no failure.
+	// deliveredAt is when a batch has last arrived while no unknown alerts were missing.
 	deliveredAt time.Time
 }
 
@@ -112,8 +117,8 @@ func (h *health) reject(reason string, batch []*Alert) {
 	defer h.mu.Unlock()
 	h.failLocked(reason)
 	h.lostAt = time.Now()
-	// Large alerts are rejected one by one, so the earlier ones are kept, up to a bound.
-	if h.rejected == nil || len(h.rejected) >= batchSize {
+	h.overflowed = h.overflowed || len(h.rejected) >= maxRejected
+	if h.rejected == nil || h.overflowed {
 		h.rejected = map[uint64]bool{}
 	}
 	for _, a := range batch {
@@ -141,6 +146,8 @@ func (h *health) succeed(batch []*Alert) {
 	stillMissing := len(h.rejected) > 0 || h.overflowed
 	if !stillMissing || time.Since(h.lostAt) > lossMemory {
 		h.failure, h.rejected, h.overflowed = Failure{}, nil, false
+	}
+	if !h.overflowed {
 		h.deliveredAt = time.Now()
 	}
 }
@@ -151,9 +158,13 @@ func (h *health) state() Failure {
 	return h.failure
 }
 
-func (h *health) lastDelivery() time.Time {
+// lastDelivery returns when a batch has last arrived, or zero if the alert with that hash was rejected.
+func (h *health) lastDelivery(alert uint64) time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.rejected[alert] {
+		return time.Time{}
+	}
 	return h.deliveredAt
 }
 
@@ -194,22 +205,23 @@ func (n *Tenants) Failure(tenant string) *Failure {
 	return nil
 }
 
-// lastDelivery returns when alerts have last reached one of the notifier's Alertmanagers.
-func (n *Notifier) lastDelivery() time.Time {
+// lastDelivery returns when alerts have last reached an Alertmanager that has not rejected the alert.
+func (n *Notifier) lastDelivery(alert labels.Labels) time.Time {
+	alert, _ = n.outgoing(alert)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	last := n.relabeledAwayAt
 	for _, t := range n.targets {
-		if at := t.health.lastDelivery(); at.After(last) {
+		if at := t.health.lastDelivery(alert.Hash()); at.After(last) {
 			last = at
 		}
 	}
 	return last
 }
 
-// DeliveredSince reports whether this member has delivered alerts of a tenant since a time. For a tenant without an
-// Alertmanager it is true, since nothing was to be delivered.
-func (n *Tenants) DeliveredSince(tenant string, since time.Time) bool {
+// DeliveredSince reports whether this member has delivered alerts of a tenant since a time, unless the given one was
+// rejected. For a tenant without an Alertmanager it is true, since nothing was to be delivered.
+func (n *Tenants) DeliveredSince(tenant string, alert labels.Labels, since time.Time) bool {
 	n.mu.Lock()
 	to := n.tenant[tenant]
 	n.mu.Unlock()
@@ -217,7 +229,7 @@ func (n *Tenants) DeliveredSince(tenant string, since time.Time) bool {
 		cfg, _, _ := n.config(tenant) // Invalid settings still have their addresses.
 		return len(cfg.URLs) == 0
 	}
-	return !to.lastDelivery().Before(since)
+	return !to.lastDelivery(alert).Before(since)
 }
 
 // idle reports whether no alert waits for any of the notifier's Alertmanagers.

@@ -110,16 +110,17 @@ func TestDeliveredSince(t *testing.T) {
 	tenants := NewTenants(config, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
 	tenants.tenant["t"] = n
 
+	alert := named("A")[0].Labels
 	fired := time.Now()
 	n.Send(named("A"))
 	awaitFailure(t, n, true)
-	require.False(t, tenants.DeliveredSince("t", fired))
-	require.True(t, tenants.DeliveredSince("without Alertmanager", fired))
+	require.False(t, tenants.DeliveredSince("t", alert, fired))
+	require.True(t, tenants.DeliveredSince("without Alertmanager", alert, fired))
 
 	receiver.answer(http.StatusOK)
 	awaitFailure(t, n, false)
-	require.True(t, tenants.DeliveredSince("t", fired))
-	require.False(t, tenants.DeliveredSince("t", time.Now().Add(time.Second)))
+	require.True(t, tenants.DeliveredSince("t", alert, fired))
+	require.False(t, tenants.DeliveredSince("t", alert, time.Now().Add(time.Second)))
 }
 
 func TestAllDeliveredWaitsForEveryAlertmanager(t *testing.T) {

@@ -185,6 +185,16 @@ func TestRefusedAlertHoldsUpNoOther(t *testing.T) {
 	}
 }
 
+func TestOnlyTheRefusedAlertIsUndelivered(t *testing.T) {
+	p := newProxied(t, answer413, above(16<<10))
+	n, stop := start(t, func(c *Config) { c.ExternalLabels = labels.FromStrings("cluster", "one") }, nil, p.URL)
+	defer stop()
+	large, small := sized("large", 1, 20<<10), sized("small", 1, 100)
+	deliver(t, n, slices.Concat(large, small))
+	require.Zero(t, n.lastDelivery(large[0].Labels))
+	require.NotZero(t, n.lastDelivery(small[0].Labels))
+}
+
 func TestLostConnectionsDropNoAlert(t *testing.T) {
 	for name, c := range map[string]struct {
 		bytes   int
@@ -219,7 +229,7 @@ func TestOutageAmidABatchRepeatsOnlyTheRest(t *testing.T) {
 
 	require.False(t, to.sendBatch(t.Context()))
 	require.Equal(t, counts{sent: 2, errors: 2}, countsOf(n, p))
-	require.Zero(t, to.health.lastDelivery(), "four alerts still wait")
+	require.Zero(t, to.health.lastDelivery(alerts[5].Labels.Hash()), "four alerts still wait")
 	require.True(t, to.sendBatch(t.Context()))
 	_, got := p.seen()
 	require.Equal(t, namesOf(alerts), got)

@@ -98,12 +98,12 @@ func (as alerts) advance(found alerts, r *Rule, ts time.Time) (changed bool) {
 
 // trackDelivery notes which alerts have been delivered since they began to fire. It returns the number of those that
 // have ended without that: Alertmanager will get only their resolution, and notify nobody.
-func (as alerts) trackDelivery(deliveredSince func(time.Time) bool) (undelivered int, changed bool) {
+func (as alerts) trackDelivery(deliveredSince func(labels.Labels, time.Time) bool) (undelivered int, changed bool) {
 	for _, a := range as {
 		switch {
 		case a.UndeliveredSince.IsZero():
 			continue
-		case deliveredSince == nil || deliveredSince(a.UndeliveredSince):
+		case deliveredSince == nil || deliveredSince(a.Labels, a.UndeliveredSince):
 		case a.State == Inactive:
 			undelivered++
 		default:

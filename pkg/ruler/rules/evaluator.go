@@ -47,8 +47,8 @@ type Options struct {
 	Logs LogsFunc
 	// ResendDelay is the minimum time between two notifications of a firing alert.
 	ResendDelay time.Duration
-	// DeliveredSince reports whether alerts have reached an Alertmanager since a time; nil: they always have.
-	DeliveredSince func(time.Time) bool
+	// DeliveredSince reports whether an alert has reached an Alertmanager since a time; nil: it always has.
+	DeliveredSince func(labels.Labels, time.Time) bool
 	// DefaultInterval is the interval of groups without one.
 	DefaultInterval time.Duration
 	// QueryOffset returns the offset of groups without one. It is called at each evaluation. nil: 0.

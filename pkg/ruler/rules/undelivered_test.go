@@ -13,7 +13,7 @@ import (
 func deliveryBench(t *testing.T, up *bool) *bench {
 	t.Helper()
 	b := newBench(t, `{groups: [{name: g, rules: [{alert: A, expr: 'count_over_time({app=~".+"}[1m]) > 0'}]}]}`)
-	b.e.opts.DeliveredSince = func(time.Time) bool { return *up }
+	b.e.opts.DeliveredSince = func(labels.Labels, time.Time) bool { return *up }
 	return b
 }
 
