@@ -85,7 +85,12 @@ func (r *Ring) examine(now time.Time, asleep time.Duration) {
 		unhealthy := !r.healthyLocked(e, now)
 		if unhealthy != w.unhealthy {
 			w.unhealthy, changed = unhealthy, true
-			r.log.Warn("member health changed", "member", id, "healthy", !unhealthy, "last_heartbeat", now.Sub(w.seen).Round(time.Second))
+			log := r.log.Warn
+			if !unhealthy && !w.logged {
+				log = r.log.Info // The member was only assumed to be unhealthy, as all peers are after a restart.
+			}
+			log("member health changed", "member", id, "healthy", !unhealthy, "last_heartbeat", now.Sub(w.seen).Round(time.Second))
+			w.logged = true
 		}
 		switch {
 		case !unhealthy || r.self.Body.State != Active:

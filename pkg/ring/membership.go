@@ -11,7 +11,8 @@ import (
 type watched struct {
 	seen      time.Time // when its heartbeat last advanced
 	left      time.Time // since when it is LEFT; zero: it has not left
-	unhealthy bool      // as last logged
+	unhealthy bool      // as last logged, or as assumed of a recalled member
+	logged    bool      // whether a change of its health has been logged
 	// recalled is set for a member from the last run until its first heartbeat in this one.
 	recalled bool
 }

@@ -127,3 +127,41 @@ func TestMembersFileFormat(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, text, string(written))
 }
+
+// A restarted member assumes that its peers are unhealthy until it hears from them. Only a peer that is down deserves a
+// warning.
+func TestWarningsAfterRestart(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		cfg := testConfig(n, 1)
+		cfg.MembersFile = filepath.Join(t.TempDir(), "members")
+		first, second, third := launch(t, cfg), launch(t, testConfig(n, 2)), launch(t, testConfig(n, 3))
+		time.Sleep(20 * time.Second)
+		first.end()
+		first = launch(t, cfg)
+		time.Sleep(20 * time.Second)
+		require.Equal(t, all("ACTIVE", "member-1", "member-2", "member-3"), first.states())
+		require.NotRegexp(t, `WARN.*member=`, first.log.String())
+
+		third.kill(n)
+		time.Sleep(30 * time.Second)
+		require.Regexp(t, `WARN.*member=member-3 healthy=false`, first.log.String())
+		third = launch(t, testConfig(n, 3))
+		time.Sleep(20 * time.Second)
+		require.Regexp(t, `WARN.*member=member-3 healthy=true`, first.log.String())
+
+		first.end()
+		third.kill(n)
+		first = launch(t, cfg)
+		time.Sleep(30 * time.Second)
+		require.Regexp(t, `WARN.*member=member-3 healthy=false`, first.log.String())
+		require.NotRegexp(t, `WARN.*member=member-2`, first.log.String())
+
+		// No peer can tell it that the others are down.
+		first.end()
+		second.kill(n)
+		first = launch(t, cfg)
+		time.Sleep(time.Minute)
+		require.Regexp(t, `WARN.*member=member-2 .*healthy=false`, first.log.String())
+		first.end()
+	})
+}
