@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -9,6 +10,7 @@ import (
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
+	"github.com/prometheus/prometheus/util/strutil"
 
 	"logstore/internal/truncate"
 )
@@ -40,7 +42,7 @@ func ParseLabels(text string) ([]labels.Label, error) {
 // With many streams, Prometheus' parser costs 3 % more CPU time for ingest.
 func parseCanonicalLabels(text string) (set []labels.Label, ok bool) {
 	rest, ok := strings.CutPrefix(text, "{")
-	if !ok || strings.ContainsAny(rest, "\\\n") || strings.ContainsRune(rest, utf8.RuneError) {
+	if !ok || strings.ContainsAny(rest, "\\\n") || !utf8.ValidString(rest) {
 		return nil, false
 	}
 	set = make([]labels.Label, 0, 8)
@@ -63,7 +65,7 @@ func parseAnyLabels(text string) ([]labels.Label, error) {
 	if !strings.HasPrefix(strings.TrimLeft(text, " \t\r\n"), "{") {
 		return nil, labelError(`expected "{", found %q`, truncate.Short(text))
 	}
-	set, err := labelParser.ParseMetric(text)
+	set, err := labelParser.ParseMetric(escapeReplacements(text))
 	if err != nil {
 		return nil, &LabelError{err.Error()}
 	}
@@ -75,6 +77,25 @@ func parseAnyLabels(text string) ([]labels.Label, error) {
 		out = append(out, l)
 	})
 	return out, err
+}
+
+// replacement is U+FFFD. It is valid text, but Prometheus' parser takes it for invalid UTF-8 unless it is escaped.
+const replacement = "\ufffd"
+
+// stringOrComment matches the strings of a label set, and its comments, in which a quote begins no string.
+var stringOrComment = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|#.*|` + "`[^`]*`")
+
+// escapeReplacements rewrites the strings that contain U+FFFD in canonical form. It leaves errors to the parser.
+func escapeReplacements(text string) string {
+	if !strings.Contains(text, replacement) || !utf8.ValidString(text) {
+		return text
+	}
+	return stringOrComment.ReplaceAllStringFunc(text, func(quoted string) string {
+		if value, err := strutil.Unquote(quoted); err == nil && strings.Contains(quoted, replacement) {
+			return string(appendQuoted(nil, value))
+		}
+		return quoted
+	})
 }
 
 // isLabelName reports whether name matches [a-zA-Z_][a-zA-Z0-9_]*.
@@ -93,11 +114,12 @@ func AppendLabels(dst []byte, set []labels.Label) []byte {
 	return append(dst, '}')
 }
 
-// appendQuoted is strconv.AppendQuote, which is slow for the usual value that needs no escape.
+// appendQuoted is strconv.AppendQuote, which is slow for the usual value that needs no escape. It also escapes U+FFFD,
+// without which a peer of an earlier release would refuse the whole batch.
 func appendQuoted(dst []byte, value string) []byte {
 	for i := range len(value) {
 		if c := value[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return strconv.AppendQuote(dst, value)
+			return append(dst, strings.ReplaceAll(strconv.Quote(value), replacement, `\ufffd`)...)
 		}
 	}
 	return append(append(append(dst, '"'), value...), '"')

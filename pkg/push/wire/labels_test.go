@@ -29,6 +29,12 @@ func TestParseLabels(t *testing.T) {
 	f(`{a="\"\\\n\t\u00e9\x41\101"}`, "a", "\"\\\n\té"+"AA")
 	f(`{a="",a="c",_1B=""}`, "_1B", "", "a", "", "a", "c")
 	f(`{a="日本"}`, "a", "日本")
+
+	// U+FFFD is valid text, which Prometheus' parser takes for invalid UTF-8.
+	f("{a=\"pr\ufffdfung\"}", "a", "pr\ufffdfung")
+	f(`{a="pr\ufffdfung"}`, "a", "pr\ufffdfung")
+	f("{c=`\\\ufffd\"\n`, b='\\'\ufffd\"', a=\"\\\\\ufffd\\xff`\"}", "a", "\\\ufffd\xff`", "b", "'\ufffd\"", "c", "\\\ufffd\"\n")
+	f("{a=\"1\", # a ` in a comment\n b=`\ufffd`}", "a", "1", "b", "\ufffd")
 }
 
 func TestParseLabelsRefusals(t *testing.T) {
@@ -55,6 +61,9 @@ func TestParseLabelsRefusals(t *testing.T) {
 	f(`{a="b}`, `1:4: parse error: unterminated quoted string`)
 	f(`{,}`, `1:2: parse error: unexpected "," in label set, expected identifier or "}"`)
 	f(`{a="\q"}`, `1:4: parse error: unknown escape sequence U+0071 'q'`)
+	f("{a=\"\\\ufffd\"}", "1:4: parse error: unknown escape sequence U+FFFD '\ufffd'")
+	f("{a=\"\xff\"}", `1:4: parse error: invalid UTF-8 rune`)
+	f("{a=\"\ufffd\xff\"}", `1:4: parse error: invalid UTF-8 rune`)
 }
 
 func TestAppendLabelsIsCanonical(t *testing.T) {
@@ -68,6 +77,15 @@ func TestAppendLabelsIsCanonical(t *testing.T) {
 	f()
 	f("a", "b")
 	f("a", "b\"\\\n\x00é\xff\u2028", "c", "d")
+}
+
+// Peers of earlier releases give the canonical form to Prometheus' parser, and refuse a whole batch if that fails.
+func TestCanonicalLabelsSuitEarlierReleases(t *testing.T) {
+	const value = "\\\ufffd \xff\ufffd"
+	text := AppendLabels(nil, []labels.Label{{Name: "a", Value: value}})
+	set, err := labelParser.ParseMetric(string(text))
+	require.NoError(t, err)
+	require.Equal(t, labels.FromStrings("a", value), set)
 }
 
 func TestCleanNames(t *testing.T) {
@@ -115,7 +133,7 @@ func FuzzLabels(f *testing.F) {
 
 // FuzzCanonicalLabels checks that the fast path accepts only what Prometheus' parser accepts, with the same result.
 func FuzzCanonicalLabels(f *testing.F) {
-	for _, text := range []string{`{a="b", c=""}`, `{__name__="é}", by=","}`, `{b="1", a="2"}`, `{a="1", a="2"}`, `{a="\n"}`, "{a=\"\xff\"}", "{a=\"\r\x00\"}", `{a="b"} `, `{}`} {
+	for _, text := range []string{`{a="b", c=""}`, `{__name__="é}", by=","}`, `{b="1", a="2"}`, `{a="1", a="2"}`, `{a="\n"}`, "{a=\"\xff\"}", "{a=\"\r\x00\"}", `{a="b"} `, `{}`, "{a=\"\ufffd\x00\"}"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
