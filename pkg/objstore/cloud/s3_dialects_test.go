@@ -1,6 +1,7 @@
 package cloud
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -8,12 +9,17 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/objstore"
@@ -121,6 +127,59 @@ func TestListings(t *testing.T) {
 			require.Equal(t, []string{"p/a=/", "p/b/", "p/b0/"}, dirs)
 		}
 	}
+}
+
+// TestListingWithControlCharacters lists keys that S3 writes as references which XML 1.0 forbids, unless the client asks
+// for encoded keys. Other pages are not requested in that way, since not all servers encode keys correctly.
+func TestListingWithControlCharacters(t *testing.T) {
+	t.Parallel()
+	keys := []string{"p/a+ %41/1", "p/b\x10+ %41/1", "p/c/1"}
+	for _, version := range []int{1, 2} {
+		b := odd(t, nil, func(w http.ResponseWriter, r *http.Request) {
+			q := r.URL.Query()
+			if version == 1 && q.Has("list-type") {
+				w.WriteHeader(http.StatusNotImplemented)
+				return
+			}
+			i := slices.IndexFunc(keys, func(key string) bool { return key > q.Get("marker") })
+			i, _ = strconv.Atoi(cmp.Or(q.Get("continuation-token"), strconv.Itoa(i)))
+			name, format := keys[i], "<Contents><Key>%s</Key></Contents>"
+			if q.Has("delimiter") {
+				name, format = strings.TrimSuffix(name, "1"), "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>"
+			}
+			body := fmt.Sprintf(format, strings.ReplaceAll(name, "\x10", "&#x10;"))
+			if q.Get("encoding-type") == "url" {
+				assert.Contains(t, name, "\x10")
+				body = fmt.Sprintf(format, url.QueryEscape(name)) + "<EncodingType>url</EncodingType>"
+			}
+			_, _ = fmt.Fprintf(w, "<ListBucketResult><IsTruncated>%t</IsTruncated>%s"+
+				"<NextContinuationToken>%d</NextContinuationToken></ListBucketResult>", i+1 < len(keys), body, i+1)
+		})
+		var got, dirs []string
+		require.NoError(t, b.List(t.Context(), "p/", func(o objstore.ObjectInfo) error { got = append(got, o.Key); return nil }))
+		require.Equal(t, keys, got)
+		require.NoError(t, b.ListDirs(t.Context(), "p/", func(dir string) error { dirs = append(dirs, dir+"1"); return nil }))
+		require.Equal(t, keys, dirs)
+	}
+}
+
+// A page that was cut off is requested again with encoded keys, but a server that does not confirm that is not believed.
+func TestListingWithUndeclaredEncoding(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int32
+	b := odd(t, nil, func(w http.ResponseWriter, r *http.Request) {
+		body := "<ListBucketResult><Contents><Key>a:b</Key></Contents></ListBucketResult>"
+		if r.URL.Query().Has("encoding-type") {
+			body = strings.ReplaceAll(body, ":", "%3A")
+		}
+		if requests.Add(1) == 1 {
+			body = body[:35]
+		}
+		_, _ = io.WriteString(w, body)
+	})
+	var got []string
+	require.NoError(t, b.List(t.Context(), "", func(o objstore.ObjectInfo) error { got = append(got, o.Key); return nil }))
+	require.Equal(t, []string{"a:b"}, got)
 }
 
 // TestOtherRegion uses a bucket that is in another region than the configured one.

@@ -2,6 +2,7 @@ package cloud
 
 import (
 	"context"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"net/http"
@@ -26,8 +27,6 @@ func (b *s3Bucket) ListPage(ctx context.Context, l objstore.PageRequest) (objsto
 	if after, ok := strings.CutPrefix(l.Token, afterMark); ok || b.first.Load() {
 		return b.listFirst(ctx, l, after)
 	}
-	attempt, dog := b.beginAttempt(ctx)
-	defer dog.stop()
 	in := &s3.ListObjectsV2Input{Bucket: &b.bucket, Prefix: &l.Prefix}
 	if l.Dirs {
 		in.Delimiter = aws.String("/")
@@ -35,18 +34,43 @@ func (b *s3Bucket) ListPage(ctx context.Context, l objstore.PageRequest) (objsto
 	if l.Token != "" {
 		in.ContinuationToken = &l.Token
 	}
-	out, err := b.client.ListObjectsV2(attempt, in, b.home.option)
-	if err != nil {
-		err = b.failed(ctx, attempt, err)
-		if e, ok := errors.AsType[*objstore.RequestError](err); ok && l.Token == "" && refusesKind(e) {
-			if found, err := b.listFirst(ctx, l, ""); err == nil {
-				b.first.Store(true)
-				return found, nil
-			}
+	page, err := b.readPage(ctx, l, func(attempt context.Context, encoding types.EncodingType) (listed, error) {
+		in.EncodingType = encoding
+		out, err := b.client.ListObjectsV2(attempt, in, b.home.option)
+		if err != nil {
+			return listed{}, b.failed(ctx, attempt, err)
 		}
+		return listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), aws.ToString(out.NextContinuationToken)}, nil
+	})
+	if e, ok := errors.AsType[*objstore.RequestError](err); ok && l.Token == "" && refusesKind(e) {
+		if found, err := b.listFirst(ctx, l, ""); err == nil {
+			b.first.Store(true)
+			return found, nil
+		}
+	}
+	return page, err
+}
+
+// readPage requests a page with list. XML cannot hold a key with a control character, so a malformed page is requested
+// again with encoded keys. Other pages are not, because some servers encode keys wrongly or without saying so.
+func (b *s3Bucket) readPage(
+	ctx context.Context, l objstore.PageRequest, list func(context.Context, types.EncodingType) (listed, error),
+) (objstore.Page, error) {
+	request := func(encoding types.EncodingType) (listed, error) {
+		attempt, dog := b.beginAttempt(ctx)
+		defer dog.stop()
+		return list(attempt, encoding)
+	}
+	out, err := request("")
+	if _, malformed := errors.AsType[*xml.SyntaxError](err); malformed {
+		if encoded, failed := request(types.EncodingTypeUrl); failed == nil && encoded.encoding == types.EncodingTypeUrl {
+			return pageOf(encoded, l)
+		}
+	}
+	if err != nil {
 		return objstore.Page{}, fmt.Errorf("cannot list objects under %q: %w", l.Prefix, err)
 	}
-	return pageOf(listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), aws.ToString(out.NextContinuationToken)}, l)
+	return pageOf(out, l)
 }
 
 // refusesKind reports whether the server may not support this kind of request.
@@ -56,8 +80,6 @@ func refusesKind(e *objstore.RequestError) bool {
 
 // listFirst requests a page with version 1 of ListObjects.
 func (b *s3Bucket) listFirst(ctx context.Context, l objstore.PageRequest, after string) (objstore.Page, error) {
-	attempt, dog := b.beginAttempt(ctx)
-	defer dog.stop()
 	in := &s3.ListObjectsInput{Bucket: &b.bucket, Prefix: &l.Prefix}
 	if l.Dirs {
 		in.Delimiter = aws.String("/")
@@ -65,11 +87,14 @@ func (b *s3Bucket) listFirst(ctx context.Context, l objstore.PageRequest, after 
 	if after != "" {
 		in.Marker = &after
 	}
-	out, err := b.client.ListObjects(attempt, in, b.home.option)
-	if err != nil {
-		return objstore.Page{}, fmt.Errorf("cannot list objects under %q: %w", l.Prefix, b.failed(ctx, attempt, err))
-	}
-	return pageOf(listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), ""}, l)
+	return b.readPage(ctx, l, func(attempt context.Context, encoding types.EncodingType) (listed, error) {
+		in.EncodingType = encoding
+		out, err := b.client.ListObjects(attempt, in, b.home.option)
+		if err != nil {
+			return listed{}, b.failed(ctx, attempt, err)
+		}
+		return listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), ""}, nil
+	})
 }
 
 // listed is a page of either version as the server returned it.
