@@ -30,15 +30,13 @@ func (a *API) stopQuery(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// maxTags is the length to which query tags are cut.
-const maxTags = 256
+const tagsHeader = "X-Query-Tags"
 
 const pathRunningQuery = "/logstore/api/v1/queries/{id}"
 
 // tagsOf returns the tags that the client gave its query, such as "Source=logvolhist,Other=x".
 func tagsOf(r *http.Request) string {
-	tags := r.Header.Get("X-Query-Tags")
-	return truncate.Prefix(tags, maxTags)
+	return truncate.Prefix(r.Header.Get(tagsHeader), querier.MaxShownTags)
 }
 
 // sourceOf returns the source of a query: the value of Source in its tags, or all tags if they have no Source.

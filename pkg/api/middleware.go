@@ -258,7 +258,7 @@ func (a *API) withForm(h handlerFunc) handlerFunc {
 			return badRequest("support for Parquet encoded responses is disabled")
 		}
 		if tags := tagsOf(r); tags != "" {
-			r = r.WithContext(querier.WithTags(querier.WithSource(r.Context(), sourceOf(tags)), tags))
+			r = r.WithContext(querier.WithTags(querier.WithSource(r.Context(), sourceOf(tags)), r.Header.Get(tagsHeader)))
 		}
 		return a.serveWithMatchers(w, withCacheControl(r), h)
 	}

@@ -172,6 +172,8 @@ type BlockedQuery struct {
 	Regex   bool     `loki:"regex"`
 	Types   []string `loki:"types,list"` // metric, filter, limited; empty: all
 	Hash    uint32   `loki:"hash"`
+	// QueryTags must all be in the header X-Query-Tags of a request.
+	QueryTags map[string]string `loki:"query_tags"`
 }
 
 // RelabelConfig is one relabelling rule of Prometheus' configuration.

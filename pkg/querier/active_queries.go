@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
@@ -94,7 +95,7 @@ func (r *activeQueries) add(ctx context.Context, ids []string, what Running, now
 	if what.Policy = labelpolicy.From(ctx).Text(); tenant.NamedAll(ctx) {
 		what.Tenant = tenant.All
 	}
-	what.Tags, _ = ctx.Value(tagsKey{}).(string)
+	what.Tags = truncate.Prefix(tagsOf(ctx), MaxShownTags)
 	q = &runningQuery{stop: stop, Running: what}
 	r.list[id] = q
 	return q, inner, func() {
@@ -240,9 +241,17 @@ func WithSource(ctx context.Context, source string) context.Context {
 	return context.WithValue(ctx, sourceKey{}, source)
 }
 
-// WithTags returns a context with the client's query tags, for the list of running queries.
+// MaxShownTags is the length to which query tags are cut in logs and lists.
+const MaxShownTags = 256
+
+// WithTags returns a context with all of the client's query tags, for blocked_queries and the list of running queries.
 func WithTags(ctx context.Context, tags string) context.Context {
 	return context.WithValue(ctx, tagsKey{}, tags)
+}
+
+func tagsOf(ctx context.Context) string {
+	tags, _ := ctx.Value(tagsKey{}).(string)
+	return tags
 }
 
 // SourceOf returns what WithSource put into the context, or "".

@@ -77,7 +77,7 @@ func (q *Querier) findDrafted(ctx context.Context, draft deletes.Request, asked 
 	if err != nil {
 		return out, err
 	}
-	if err := q.checkBlocked(asked, written, ids); err != nil {
+	if err := q.checkBlocked(ctx, asked, written, ids); err != nil {
 		return out, err
 	}
 

@@ -87,9 +87,9 @@ func (q *Querier) checkWording(ctx context.Context, text string, expr syntax.Exp
 	internal, ok := ctx.Value(internalKey{}).(internalQueries)
 	switch {
 	case !ok || internal.ofPipes:
-		return q.checkPolicy(text, expr, ids)
+		return q.checkPolicy(ctx, text, expr, ids)
 	case internal.pipeline != nil:
-		return q.checkBlocked(internal.text, internal.pipeline, ids)
+		return q.checkBlocked(ctx, internal.text, internal.pipeline, ids)
 	}
 	return nil
 }

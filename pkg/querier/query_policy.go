@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"context"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -15,11 +16,11 @@ import (
 )
 
 // checkPolicy refuses queries by their text and selectors, according to the limits of the tenants.
-func (q *Querier) checkPolicy(text string, expr syntax.Expr, ids []string) error {
+func (q *Querier) checkPolicy(ctx context.Context, text string, expr syntax.Expr, ids []string) error {
 	if text == "" {
 		text = expr.String()
 	}
-	if err := q.checkBlocked(text, expr, ids); err != nil {
+	if err := q.checkBlocked(ctx, text, expr, ids); err != nil {
 		return err
 	}
 	for _, id := range ids {
@@ -38,9 +39,9 @@ func (q *Querier) checkPolicy(text string, expr syntax.Expr, ids []string) error
 }
 
 // checkBlocked refuses a query that the blocked_queries of a tenant name.
-func (q *Querier) checkBlocked(text string, expr syntax.Expr, ids []string) error {
+func (q *Querier) checkBlocked(ctx context.Context, text string, expr syntax.Expr, ids []string) error {
 	for _, id := range ids {
-		if blocked(text, expr, q.deps.Limits.For(id).BlockedQueries) {
+		if blocked(text, expr, tagsOf(ctx), q.deps.Limits.For(id).BlockedQueries) {
 			q.metrics.blocked.WithLabelValues(id).Inc()
 			return LimitError("query blocked by policy")
 		}
@@ -93,14 +94,19 @@ func queryType(expr syntax.Expr) string {
 	return typeLimited
 }
 
-// blocked reports whether some rule blocks the query: all that a rule names must agree, its types, its hash (FNV-1 of
-// the text) and its pattern, which is the whole query or a regular expression. A rule that names nothing blocks
-// nothing.
-func blocked(text string, expr syntax.Expr, rules []limits.BlockedQuery) bool {
+// blocked reports whether some rule blocks the query: all that a rule names must agree, its types, its tags, its hash
+// (FNV-1 of the text) and its pattern, which is the whole query or a regular expression. A rule that names nothing
+// blocks nothing.
+func blocked(text string, expr syntax.Expr, tags string, rules []limits.BlockedQuery) bool {
 	text = strings.TrimSpace(text)
 	return slices.ContainsFunc(rules, func(r limits.BlockedQuery) bool {
-		if r.Hash == 0 && r.Pattern == "" && len(r.Types) == 0 {
+		if r.Hash == 0 && r.Pattern == "" && len(r.Types) == 0 && len(r.QueryTags) == 0 {
 			return false
+		}
+		for name, value := range r.QueryTags {
+			if !hasTag(tags, name, value) {
+				return false
+			}
 		}
 		if len(r.Types) > 0 && !slices.Contains(r.Types, queryType(expr)) {
 			return false
@@ -121,6 +127,17 @@ func blocked(text string, expr syntax.Expr, rules []limits.BlockedQuery) bool {
 		}
 		return strings.TrimSpace(r.Pattern) == text
 	})
+}
+
+// hasTag reports whether tags such as "Source=grafana,Feature=beta" have name=value. Case is ignored, as in Loki.
+func hasTag(tags, name, value string) bool {
+	for tag := range strings.SplitSeq(tags, ",") {
+		n, v, ok := strings.Cut(tag, "=")
+		if ok && strings.EqualFold(strings.TrimSpace(n), name) && strings.EqualFold(strings.TrimSpace(v), value) {
+			return true
+		}
+	}
+	return false
 }
 
 // patterns keeps the regular expressions of blocked_queries: there are few of them, and they last as long as the

@@ -45,6 +45,25 @@ func TestGuard(t *testing.T) {
 	f(`{stream="stdout",pod="loki-canary-9w49x"}`, blocked, rule(limits.BlockedQuery{Hash: hash}))
 	f(`{app="b"}`, "", rule(limits.BlockedQuery{Hash: hash}))
 
+	tagged := func(tags, want string, b limits.BlockedQuery) {
+		t.Helper()
+		untagged := ctx
+		ctx = querier.WithTags(ctx, tags)
+		f(`{app="a"}`, want, rule(b))
+		ctx = untagged
+	}
+	reports := limits.BlockedQuery{QueryTags: map[string]string{"source": "reports", "Feature": "beta"}}
+	f(`{app="a"}`, "", rule(reports))
+	tagged("feature=BETA,odd, Source=reports,x=y", blocked, reports)
+	tagged("source=reports", "", reports)
+	tagged("source=reports-2,feature=beta", "", reports)
+	tagged("source=beta,feature=reports", "", reports)
+	tagged("source", "", limits.BlockedQuery{QueryTags: map[string]string{"source": ""}})
+	tagged("source=reports", blocked, limits.BlockedQuery{Pattern: `{app="a"}`})
+	tagged("source=reports", "", limits.BlockedQuery{QueryTags: map[string]string{}})
+	reports.Pattern = `{app="b"}`
+	tagged("source=reports,feature=beta", "", reports)
+
 	required := func(l *limits.Limits) { l.RequiredLabels = []string{"app", "env"} }
 	f(`{app="a", env="b"}`, "", required)
 	f(`{app="a", x!="b"}`, "missing required matchers [env], labels present in the query were [app, x]", required)
