@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,7 +14,9 @@ import (
 
 	"logstore/internal/diskbudget"
 	"logstore/internal/redact"
+	"logstore/internal/server"
 	"logstore/pkg/config"
+	"logstore/pkg/objstore"
 )
 
 // ownerBucket is the owner of a filesystem store in the budget of the disk.
@@ -93,11 +96,18 @@ func (a *App) explainDirectories(err error) error {
 	return err
 }
 
-// warnOfDirectories logs the configured paths that are no directories, although the start did not need them.
+// warnOfDirectories logs the configured paths that are no directories, although the start did not need them, and a
+// directory for the state of alerts that cannot be written.
 func (a *App) warnOfDirectories() {
 	for _, d := range a.directories() {
 		if err := d.check(); err != nil {
 			a.logger.Error("configured directory cannot be used", "err", err)
+		}
+	}
+	if dir := a.set.Rules.StateDirectory; objstore.IsDirectory(a.state.Alerts) {
+		if err := cmp.Or(os.MkdirAll(dir, 0o755), server.MayWrite(dir)); err != nil {
+			a.logger.Warn("alert state is not saved, so pending periods restart with the process; "+
+				"set ruler.rule_path to a writable directory", "directory", dir, "err", err)
 		}
 	}
 }

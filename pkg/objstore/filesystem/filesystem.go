@@ -24,6 +24,8 @@ const tempPrefix = ".logstore-tmp-"
 type Config struct {
 	// Directory is the root: the object with the key "a/b" is the file Directory/a/b.
 	Directory string
+	// Optional opens the bucket even if its directory cannot be created. Writes then fail until it can be.
+	Optional bool
 }
 
 // Validate checks the configuration.
@@ -53,7 +55,7 @@ func New(cfg Config) (*Bucket, error) {
 	if err == nil {
 		err = os.MkdirAll(root, 0o755)
 	}
-	if err != nil {
+	if err != nil && (root == "" || !cfg.Optional) {
 		return nil, fmt.Errorf("cannot open the filesystem store: %w", err)
 	}
 	return &Bucket{root: root, run: rand.Uint64()}, nil
