@@ -88,3 +88,20 @@ if ((pushed < 100)) || grep -v '^204$' "$work/answers" || ((stored < pushed)); t
 	exit 1
 fi
 echo "demo: $pushed pushes while members and the bucket failed, none refused, $stored lines found"
+
+# Services as people write them for Loki's image. The manual's health check goes into the one that has none.
+docker-compose -p "$project" down -t 1
+project=loki-test
+export COMPOSE_FILE=$work/loki/compose.yaml
+cp -r integration/deploy/testdata/loki-compose "$work/loki"
+chmod 644 "$work/loki/loki.yaml"
+check=$(grep -m 1 '^healthcheck:' docs/migration.md)
+echo "services: {manual: {$check}}" >"$work/loki/manual.yaml"
+COMPOSE_FILE+=:$work/loki/manual.yaml
+docker-compose -p "$project" up -d --wait --wait-timeout 120
+for service in $(docker-compose config --services); do
+	in_service() { docker-compose -p "$project" exec -T -e LOKI_ADDR=127.0.0.1:3200 "$service" logstore "$@"; }
+	echo 'card refused' | in_service push -q -label app=shop
+	[[ $(in_service query -q refused) == *'card refused'* ]] || fail "$service does not find its line"
+done
+echo "compose: services of Loki with other users, another port and their own health checks are healthy"

@@ -26,10 +26,16 @@ zones() {
 }
 
 # layer writes the file system around a binary to $work/layer.tar. Loki's image has its program, data and configuration
-# at the same paths, so that a Compose file may change only the image's name.
+# at the same paths, so that the mounts and commands of a Compose file stay valid.
 layer() {
 	local root=$work/root certificates=/etc/ssl/certs/ca-certificates.crt
-	install -d -m 755 "$root"/{,usr,usr/bin,usr/share,usr/share/doc,usr/share/doc/logstore,etc,etc/ssl,etc/ssl/certs,etc/loki,data,loki}
+	install -d -m 755 "$root"/{,usr,usr/bin,usr/share,usr/share/doc,usr/share/doc/logstore,etc,etc/ssl,etc/ssl/certs,etc/loki,loki}
+	# Any user may create ./data, the default of common.path_prefix. A sticky bit would keep the store from closing /data.
+	install -d -m 777 "$root/data"
+	# Docker looks up the names of "user:" here. Each home is /, as for a user without an entry.
+	printf '%s:x:%d:%d::/:/sbin/nologin\n' root 0 0 loki 10001 10001 nobody 65534 65534 >"$root/etc/passwd"
+	printf '%s:x:%d:\n' root 0 loki 10001 nobody 65534 nogroup 65534 >"$root/etc/group"
+	chmod 644 "$root"/etc/{passwd,group}
 	install -d -m 1777 "$root/tmp"
 	install -m 755 "$1" "$root/usr/bin/logstore"
 	ln -s logstore "$root/usr/bin/loki"

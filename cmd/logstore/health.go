@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/internal/imagehealth"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -21,9 +22,8 @@ func health() *cli.Command {
 	return &cli.Command{
 		Name:    "health",
 		Summary: "check whether a running store is ready",
-		Help: "The exit code is 0 if the store reports that it is ready, else 1, with the reason. With $LOKI_ADDR\n" +
-			"and the certificate environment variables set, the same command also works as a container health " +
-			"check over TLS.",
+		Help: "The exit code is 0 if the store reports that it is ready, else 1, with the reason. In the image, the\n" +
+			"default address is that of the container's store, whose certificate is not verified.",
 		Flags: func(set *flag.FlagSet) {
 			set.StringVar(&address, "addr", "", "`URL` of the store (default: $LOKI_ADDR, or http://127.0.0.1:3100)")
 			set.StringVar(&url, "url", "", "`URL` of the store's /ready, in place of -addr")
@@ -36,14 +36,20 @@ func health() *cli.Command {
 			if url != "" && address != "" {
 				return cli.Usagef("-addr and -url cannot be used together")
 			}
+			isOwnStore := false
 			if url == "" {
-				url = readyURL(in, address)
+				url, isOwnStore = readyURL(in, address)
+			}
+			if url == "" {
+				return errors.New("the store is not ready: it is starting or stopping")
 			}
 			conf, err := certs.Load(in.Env)
 			if err != nil {
 				return cli.Usagef("%w", err)
 			}
-			store, err := client.New(client.Config{Address: url, TLS: conf})
+			// The container's store is known to hold the port, and its certificate rarely names a local address.
+			conf.InsecureSkipVerify = conf.InsecureSkipVerify || isOwnStore
+			store, err := client.New(client.Config{Address: url, TLS: conf, Direct: isOwnStore})
 			if err != nil {
 				return cli.Usagef("%w", err)
 			}
@@ -60,12 +66,17 @@ func health() *cli.Command {
 	}
 }
 
-func readyURL(in *cli.IO, address string) string {
+// readyURL returns the URL to ask, and whether the store of this container has named it. The URL is empty while that
+// store does not listen.
+func readyURL(in *cli.IO, address string) (url string, isOwnStore bool) {
 	if address == "" {
 		address, _ = in.Env("LOKI_ADDR")
 	}
 	if address == "" {
+		if own, found := imagehealth.Find(); found {
+			return own, true
+		}
 		address = "127.0.0.1:3100"
 	}
-	return strings.TrimSuffix(client.WithScheme(address), "/") + "/ready"
+	return strings.TrimSuffix(client.WithScheme(address), "/") + "/ready", false
 }

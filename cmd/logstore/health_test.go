@@ -47,3 +47,28 @@ func TestHealthAddr(t *testing.T) {
 	var out bytes.Buffer
 	require.Equal(t, 2, run([]string{"health", "-addr", srv.URL, "-url", srv.URL}, &out, &out), out.String())
 }
+
+// TestLokisHealthFlags checks that the flags ask a store, and neither read the file nor start a store.
+func TestLokisHealthFlags(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/ready", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("ready")) })
+	srv := httptest.NewServer(mux)
+	defer srv.Close()
+	t.Setenv("LOKI_ADDR", srv.URL)
+	for _, c := range []struct {
+		args []string
+		code int
+		says string
+	}{
+		{[]string{"-health"}, 0, "ready\n"},
+		{[]string{"-config.file=absent.yaml", "--health"}, 0, "ready\n"},
+		{[]string{"-health.url", srv.URL + "/ready", "-health=true"}, 0, "ready\n"},
+		{[]string{"-health", "-health.url=" + srv.URL + "/other"}, 1, "not ready"},
+		{[]string{"--health.url=" + srv.URL + "/other"}, 1, "not ready"},
+		{[]string{"-health=false", "-verify-config"}, 0, "config is valid"},
+	} {
+		var out bytes.Buffer
+		require.Equal(t, c.code, run(c.args, &out, &out), "%v: %s", c.args, &out)
+		require.Contains(t, out.String(), c.says, c.args)
+	}
+}

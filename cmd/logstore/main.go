@@ -14,6 +14,7 @@ import (
 
 	"logstore/internal/failpoint"
 	"logstore/internal/imageargs"
+	"logstore/internal/imagehealth"
 	"logstore/internal/monotime"
 	"logstore/pkg/api"
 	"logstore/pkg/app"
@@ -63,6 +64,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 		err = writeVersion(stdout)
 	case setup.ListTargets:
 		_, err = fmt.Fprintln(stdout, "all\nbackend\nread\nwrite")
+	case setup.Health:
+		return runCommand(commands(), []string{"health", "-url=" + setup.HealthURL}, stdout, stderr)
 	case setup.VerifyOnly:
 		app.LogSetup(app.NewLogger(setup.Config, stderr, nil), setup)
 		if _, err = componentconfig.Verify(setup.Config, componentconfig.ThisHost()); err == nil {
@@ -80,6 +83,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 
 // serve runs the store until a signal stops it. A second signal ends it at once.
 func serve(setup *config.Setup, build api.BuildInfo, stderr io.Writer) error {
+	imagehealth.Publish("")
 	if setup.PrintConfig {
 		if err := setup.Config.WriteYAML(stderr, config.ModeEffective); err != nil {
 			return err

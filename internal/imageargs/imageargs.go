@@ -26,9 +26,12 @@ func imageArguments(mounts string) []string {
 
 func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 
+// InImage reports whether the process runs in the container image.
+func InImage() bool { return os.Getenv(imageVariable) != "" }
+
 // OrDefaults returns the arguments, or the defaults if there are none.
 func OrDefaults(args []string) []string {
-	if len(args) > 0 || os.Getenv(imageVariable) == "" {
+	if len(args) > 0 || !InImage() {
 		return args
 	}
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")

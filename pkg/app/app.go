@@ -18,6 +18,7 @@ import (
 	"logstore/internal/certs"
 	"logstore/internal/cpupool"
 	"logstore/internal/diskbudget"
+	"logstore/internal/imagehealth"
 	"logstore/internal/membudget"
 	"logstore/internal/server"
 	"logstore/internal/trace"
@@ -404,6 +405,7 @@ func (a *App) Run(ctx context.Context) error {
 		parts.Start("rpc", func(ctx context.Context) error { return a.rpcServer.Serve(ctx, calls) })
 	}
 	parts.Start("authentication", server.IfAny(a.auth != nil, a.runAuth))
+	imagehealth.Publish(a.readyURL(srv.Addr()))
 	parts.Start("server", srv.Run)
 	parts.Start("syslog", server.IfAny(a.syslog != nil, a.syslog.Run))
 	for _, name := range []string{"querier", "storage"} {
@@ -427,6 +429,7 @@ func (a *App) Run(ctx context.Context) error {
 	a.ledger.BeginStop()
 	a.delayShutdown(ctx)
 	a.lastStop()
+	imagehealth.Publish("") // Another process may take the port while this one flushes.
 	err = parts.Stop("syslog", "server", "authentication")
 	a.tasks.End() // no request starts a task any more
 	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor"))

@@ -22,6 +22,17 @@ func (a *App) address(httpAddr, path string) string {
 	return scheme + net.JoinHostPort(host, port) + strings.TrimSuffix(a.set.API.PathPrefix, "/") + path
 }
 
+// readyURL returns the URL of /ready for the image's health check. It has no name that a resolver must know.
+func (a *App) readyURL(httpAddr string) string {
+	if host, port, _ := net.SplitHostPort(httpAddr); net.ParseIP(host).IsUnspecified() {
+		httpAddr = "127.0.0.1:" + port
+		if a.cfg.Server.HTTPListenNetwork == "tcp6" {
+			httpAddr = "[::1]:" + port
+		}
+	}
+	return a.address(httpAddr, "/ready")
+}
+
 // The log says in these words who can use a port.
 const (
 	openToMachine      = "everybody on this machine"

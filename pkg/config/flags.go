@@ -27,6 +27,8 @@ type commandLine struct {
 	help        bool
 	version     bool
 	listTargets bool
+	health      bool
+	healthURL   string
 	values      []flagValue
 	noEffect    []string
 }
@@ -53,6 +55,8 @@ func parseFlags(args []string) (*commandLine, error) {
 	set.BoolVar(&cl.print, "print-config-stderr", false, "")
 	set.BoolVar(&cl.version, "version", false, "")
 	set.BoolVar(&cl.listTargets, "list-targets", false, "")
+	set.BoolVar(&cl.health, "health", false, "")
+	set.StringVar(&cl.healthURL, "health.url", "", "")
 	set.BoolVar(&cl.help, "help", false, "")
 	set.BoolVar(&cl.help, "h", false, "")
 	for _, def := range flagDefs() {

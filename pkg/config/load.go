@@ -34,6 +34,8 @@ type Setup struct {
 	ListTargets bool
 	VerifyOnly  bool
 	PrintConfig bool
+	Health      bool
+	HealthURL   string
 }
 
 // Load parses the command line (without the program's name) and the first configuration file that exists among those of
@@ -46,8 +48,9 @@ func Load(args []string, env LookupEnv) (*Setup, error) {
 	}
 	setup := &Setup{
 		Help: cl.help, Version: cl.version, ListTargets: cl.listTargets, VerifyOnly: cl.verify, PrintConfig: cl.print,
+		Health: cl.health || cl.healthURL != "", HealthURL: cl.healthURL,
 	}
-	if setup.Help || setup.Version || setup.ListTargets {
+	if setup.Help || setup.Version || setup.ListTargets || setup.Health {
 		return setup, nil
 	}
 	var text []byte

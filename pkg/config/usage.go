@@ -27,6 +27,8 @@ Command:
   -verify-config             Check the configuration and exit.
   -print-config-stderr       Print the effective configuration to stderr, without secrets.
   -list-targets              List the values of -target.
+  -health                    Check whether a running store is ready, and exit.
+  -health.url                The URL of /ready for -health, which it implies.
   -version                   Print the version.
   -help                      Print a summary with all commands.
 `

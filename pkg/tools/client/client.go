@@ -38,6 +38,8 @@ type Config struct {
 	TLS     *tls.Config // nil: the system's CAs
 	// ProxyURL is the proxy to use; empty: that of the environment.
 	ProxyURL string
+	// Direct ignores the proxy of the environment.
+	Direct bool
 	// Timeout limits each attempt of a request; 0: no limit.
 	Timeout time.Duration
 	// Retries is the number of retries, with exponential backoff from MinBackoff to MaxBackoff.
@@ -120,6 +122,9 @@ func (c *Client) transports() error {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.TLSClientConfig = c.cfg.TLS
 	t.MaxIdleConnsPerHost = 16
+	if c.cfg.Direct {
+		t.Proxy = nil
+	}
 	if c.cfg.ProxyURL != "" {
 		proxy, err := url.Parse(c.cfg.ProxyURL)
 		if err != nil {
