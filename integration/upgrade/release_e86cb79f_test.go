@@ -37,7 +37,7 @@ var releaseE86cb79f = release{
 // say that they are missing.
 func TestReleasedUnfinishedStop(t *testing.T) {
 	t.Parallel()
-	for _, r := range []*release{&releaseE86cb79f, &release6fdaa5e2} {
+	for _, r := range []*release{&releaseE86cb79f, &release6fdaa5e2, &release419f6c4b} {
 		t.Run(r.commit, func(t *testing.T) {
 			t.Parallel()
 			resumeUnfinishedStop(t, r)

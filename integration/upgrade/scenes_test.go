@@ -38,6 +38,8 @@ var scenes = []scene{
 	{"tables", &releaseE86cb79f, playTables},
 	{"lost-days", &releaseE86cb79f, playLostDays},
 	{"rules-of-searches", &release6fdaa5e2, playRulesOfSearches},
+	{"stages", &release419f6c4b, playStages},
+	{"audit", &release419f6c4b, playAudit},
 }
 
 const (

@@ -78,7 +78,9 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	time.Sleep(5 * time.Second)
 	refresh("before")
-	if rules != nil {
+	if isAtLeast(t, old, &release419f6c4b) {
+		rules.copyFrom(page419f6c4b)
+	} else if rules != nil {
 		rules.copyFrom(page6fdaa5e2)
 	}
 	secret := func(p *harness.Process) string {

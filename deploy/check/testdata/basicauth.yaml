@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   maxUnavailable: 1
   selector:
@@ -25,9 +25,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -37,9 +37,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -103,9 +103,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -119,9 +119,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   type: ClusterIP
   selector:
@@ -139,9 +139,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -161,9 +161,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -197,7 +197,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.13.0"
+          image: "logstore:0.14.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -295,9 +295,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   selector:
     matchLabels:

@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   maxUnavailable: 1
   selector:
@@ -25,9 +25,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -37,9 +37,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -126,9 +126,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -142,9 +142,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   type: ClusterIP
   selector:
@@ -162,9 +162,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -184,9 +184,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -220,7 +220,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.13.0"
+          image: "logstore:0.14.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -321,9 +321,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   selector:
     matchLabels:

@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   maxUnavailable: 1
   selector:
@@ -25,9 +25,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -37,9 +37,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -105,9 +105,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   S3_ENDPOINT: "https://s3.example.com"
   S3_BUCKET: "company-logs"
@@ -130,9 +130,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   type: ClusterIP
   selector:
@@ -150,9 +150,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -172,9 +172,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -208,7 +208,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.13.0"
+          image: "logstore:0.14.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -314,9 +314,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
   annotations:
     alb.ingress.kubernetes.io/healthcheck-path: /ready
     alb.ingress.kubernetes.io/target-type: ip

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   podSelector:
     matchExpressions:
@@ -44,9 +44,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   maxUnavailable: 1
   selector:
@@ -62,9 +62,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -74,9 +74,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -135,9 +135,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -151,9 +151,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   nginx.conf: |
     worker_processes auto;
@@ -215,9 +215,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
     app.kubernetes.io/component: gateway
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
@@ -231,9 +231,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   selector:
     app.kubernetes.io/name: logstore-read
@@ -249,9 +249,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   type: ClusterIP
   selector:
@@ -269,9 +269,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -291,9 +291,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   replicas: 2
   selector:
@@ -339,9 +339,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   selector:
     matchLabels:
@@ -367,7 +367,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.13.0"
+          image: "logstore:0.14.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -451,9 +451,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: logs-logstore-read}
   minReplicas: 2
@@ -472,9 +472,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -508,7 +508,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.13.0"
+          image: "logstore:0.14.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -597,9 +597,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   selector:
     matchLabels:

@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -68,9 +68,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -84,9 +84,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   type: ClusterIP
   selector:
@@ -104,9 +104,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -126,9 +126,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.13.0
+    helm.sh/chart: logstore-0.14.0
 spec:
   replicas: 1
   serviceName: logs-logstore-gossip
@@ -162,7 +162,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.13.0"
+          image: "logstore:0.14.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
