@@ -127,6 +127,8 @@ type App struct {
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
 	unlock func() error
+	// indexPlaces is the text of that lock.
+	indexPlaces string
 	// tempDir has all local files of a read-only store.
 	tempDir string
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-	"time"
 
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
@@ -124,8 +123,7 @@ func (a *App) lockWAL() error {
 	switch {
 	case err == nil:
 		a.unlock = held.Release
-		// migrate -verify tells by this time which chunks the running store cannot have written.
-		_ = os.Chtimes(path, time.Time{}, time.Now())
+		a.signWALLock()
 		return nil
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("the directory of the write-ahead log %s (ingester.wal.dir) cannot be written by user %d: %w",

@@ -39,6 +39,8 @@ func (a *App) newStorage() error {
 		Leads:  a.ownsCompaction,
 		Logger: a.logger.With("component", "compactor"),
 	}
+	a.indexPlaces = a.inventory.Bucket.IndexPlaces()
+	a.signWALLock()
 	a.notices = leader.NewWatch(a.set.Compactor.Leader(), index, a.logger.With("component", "compactor"))
 	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{

@@ -26,6 +26,16 @@ func walLockPath(dir string) (path string, barred bool) {
 	return path, false
 }
 
+// signWALLock writes the places of the store's index into the lock, or nothing until they are known. migrate -verify
+// tells by this text whether the store is its source, and by the file's time which chunks the store cannot have
+// written. If the write fails, the command only assumes that no store runs.
+func (a *App) signWALLock() {
+	if dir := a.set.Ingester.WALDir; dir != "" {
+		path, _ := walLockPath(dir)
+		_ = os.WriteFile(path, []byte(a.indexPlaces), 0o600)
+	}
+}
+
 // barEarlierReleases moves the lock of the write-ahead log into a directory, or out of it.
 func (a *App) barEarlierReleases(barred bool) error {
 	dir := a.set.Ingester.WALDir

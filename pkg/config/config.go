@@ -47,9 +47,14 @@ type Config struct {
 	LBAC                LBAC            `loki:"lbac"`
 	Logstore            Logstore        `loki:"logstore"`
 
-	positions positions
-	legacy    legacyStores
+	positions             positions
+	legacy                legacyStores
+	tableManagerRetention time.Duration
 }
+
+// TableManagerRetention returns the age at which Loki's table manager removes index tables, or 0 if it removes none.
+// The store ignores that setting. The commands explain unindexed chunks with it.
+func (c *Config) TableManagerRetention() time.Duration { return c.tableManagerRetention }
 
 // LBAC is the block `lbac`: label-based access control.
 type LBAC struct {

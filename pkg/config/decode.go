@@ -263,7 +263,7 @@ func (d *decoder) ignore(n *yaml.Node, path string) {
 			}
 		}
 		d.noEffect = append(d.noEffect, path)
-		d.ignored[path] = d.at(n)
+		d.ignored[path], d.texts[path] = d.at(n), n.Value
 	}
 }
 

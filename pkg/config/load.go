@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"logstore/internal/blocks"
 	"logstore/internal/textenc"
 	"logstore/internal/yamlerr"
 )
@@ -89,6 +90,9 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 		change(&c, d)
 	}
 	c.positions = positions{file: s.File, set: d.set, leaves: d.leaves}
+	if deletes, _ := blocks.ParseBool(d.texts["table_manager.retention_deletes_enabled"]); deletes {
+		c.tableManagerRetention, _ = blocks.ParseDuration(d.texts["table_manager.retention_period"])
+	}
 	derived := newDeriver(&c)
 	d.mergeSidecar(&c)
 	derived.run()

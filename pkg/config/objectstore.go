@@ -119,11 +119,20 @@ func (c *Config) ObjectStoreNames() []string {
 	return slices.DeleteFunc(names, func(name string) (undefined bool) {
 		store, err := c.ObjectStore(name)
 		if err == nil && !store.Shared() {
-			_, err = os.Stat(store.Directory)
+			_, statErr := os.Stat(store.Directory)
+			undefined = errors.Is(statErr, os.ErrNotExist)
 		}
 		store.validate("", func(string, string, ...any) { undefined = true })
 		return undefined || err != nil
 	})
+}
+
+// IsDefaultDirectory reports whether the name of an object store stands for a directory that no key names.
+func (c *Config) IsDefaultDirectory(name string) bool {
+	return name == KindFilesystem && !slices.ContainsFunc([]string{
+		"storage_config.filesystem", "storage_config.object_store.filesystem",
+		"common.storage.filesystem.chunks_directory", "common.storage.object_store.filesystem",
+	}, c.positions.hasValue)
 }
 
 // resolve returns the object store with a name, from the Thanos blocks or from the legacy blocks.

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -80,6 +81,22 @@ func decodeNote(b []byte) ([]upload, error) {
 			n.Version, notesVersion)
 	}
 	return n.Files, nil
+}
+
+// RecentlyUploadedDays returns the days of the tables that the notes in a bucket name, whatever their periods are.
+func RecentlyUploadedDays(ctx context.Context, b objstore.Bucket) (days []int64, err error) {
+	err = b.List(ctx, notesPrefix, func(o objstore.ObjectInfo) error {
+		note, _ := b.Get(ctx, o.Key) // A note that cannot be read counts as empty (FORMAT.md).
+		files, _ := decodeNote(note)
+		for _, f := range files {
+			prefix := strings.TrimRight(f.Table, "0123456789")
+			if day, err := strconv.ParseInt(f.Table[len(prefix):], 10, 32); err == nil {
+				days = append(days, day)
+			}
+		}
+		return nil
+	})
+	return days, err
 }
 
 // recentUploads are the files of all notes.

@@ -152,15 +152,20 @@ func (b *Buckets) Chunks() (map[string]store.ObjectStore, error) {
 		return nil, fmt.Errorf("storage_config.hedging: %w", err)
 	}
 	for _, p := range b.Periods {
-		bucket, where, err := b.Get(p.ObjectStore)
+		in, err := b.ChunksIn(p.ObjectStore)
 		if err != nil {
 			return nil, err
 		}
-		out[p.ObjectStore] = store.ObjectStore{
-			Bucket: objstore.Hedged(bucket, hedge, b.hedged), Filesystem: where.Kind == config.KindFilesystem, ChunkDelimiter: where.ChunkDelimiter(),
-		}
+		in.Bucket = objstore.Hedged(in.Bucket, hedge, b.hedged)
+		out[p.ObjectStore] = in
 	}
 	return out, nil
+}
+
+// ChunksIn returns a named object store as a store of chunks.
+func (b *Buckets) ChunksIn(name string) (store.ObjectStore, error) {
+	bucket, where, err := b.Get(name)
+	return store.ObjectStore{Bucket: bucket, Filesystem: !where.Shared(), ChunkDelimiter: where.ChunkDelimiter()}, err
 }
 
 // Index returns the bucket of the index tables for each period.

@@ -33,6 +33,31 @@ type LeftBehind struct {
 	TooNew int `json:"too_new"`
 	// Example is the key of one of the chunks.
 	Example string `json:"example"`
+	// Keys has the keys of all the chunks.
+	Keys []string `json:"-"`
+	// Store is set if the chunks are in one of Audit.Others.
+	Store string `json:"store,omitempty"`
+}
+
+// Examined is an object store that an audit has listed.
+type Examined struct {
+	Store string `json:"store"`
+	// From and Through are the first and the last of the audit's days on which the store has chunks, if it has any.
+	From    string `json:"from,omitempty"`
+	Through string `json:"through,omitempty"`
+	// Err is set if the store is one of Audit.Others, and has failed.
+	Err error `json:"-"`
+}
+
+// Audited is the result of an Audit.
+type Audited struct {
+	// LeftBehind is sorted by day.
+	LeftBehind []LeftBehind
+	// Expired counts the chunks that would be left behind if their lines had not expired.
+	Expired int
+	// Unchecked counts the chunks beyond Audit.MaxReads.
+	Unchecked int
+	Examined  []Examined
 }
 
 // Audit finds the chunk objects that a copy of a store has left behind. A copy follows the index, so only a listing
@@ -40,19 +65,25 @@ type LeftBehind struct {
 //
 // An object is accounted for if the copy has it, if it has a deletion mark, or if each of its lines is in the copy,
 // deleted, expired or of another day. The listing is a stream. Beyond one batch, an audit holds only 8 bytes for each
-// deletion mark.
+// deletion mark, and the keys of the chunks that are left behind.
 type Audit struct {
 	From *Store
-	Days Days
+	// Others are object stores that no period uses. The configuration may lack the period that did.
+	Others []store.ObjectStore
+	Days   Days
 	// IsSettled reports whether the copy has a chunk, or was not meant to have it. Such a chunk is not read.
 	IsSettled func(schema.ChunkName) bool
 	// Copies returns the copy's chunks of the streams of a batch, and may return others. One of the sets must have all
 	// lines of an object.
 	Copies func(batch ChunkSet) []ChunkSet
-	// RunsSince is the start of a store that runs in the place of From, or zero. An older chunk is never too new to
-	// judge: that store may be the new one, which will not index what a crash has left.
+	// RunsSince is the start of a store that writes the index of From, or zero. An older chunk is never too new to
+	// judge: that store may lack the disk with the index rows that a crash has left.
 	RunsSince time.Time
-	// MaxReads, unless it is 0, bounds the objects whose lines are compared. The others count as left behind.
+	// SkipTooNew leaves out the chunks that are too new to judge.
+	SkipTooNew bool
+	// CountExpired sets Audited.Expired, for which the chunks that the copy lacks are read twice.
+	CountExpired bool
+	// MaxReads, unless it is 0, bounds the objects whose lines are compared.
 	MaxReads int
 	Parallel int
 }
@@ -66,39 +97,44 @@ type auditing struct {
 	expiry      *retention.Decision
 	sizeHorizon int64
 	reads       int
-	found       map[TenantDay]LeftBehind
+	result      Audited
 }
 
-// Run returns the days with chunks that are left behind, oldest first. The caller has refreshed From.Requests.
-func (a *Audit) Run(ctx context.Context) ([]LeftBehind, error) {
+// Run lists the object stores. The caller has refreshed From.Requests.
+func (a *Audit) Run(ctx context.Context) (Audited, error) {
 	r := &auditing{
 		Audit: a,
 		began: time.Now(),
 		// A chunk that the compactor was about to publish is judged by its lines: it may be their only copy.
 		marked: deletionMarks{removedOnly: true},
-		found:  map[TenantDay]LeftBehind{},
 	}
 	// Marks are read before the objects are listed, because they are removed after their chunks.
 	if err := r.marked.read(ctx, a.From.Bucket); err != nil {
-		return nil, err
+		return Audited{}, err
 	}
-	listed := map[string]bool{}
-	for _, in := range a.From.Chunks {
-		if listed[in.Bucket.Name()] {
+	var stores []store.ObjectStore
+	for i := range a.From.Periods {
+		stores = append(stores, a.From.Chunks[a.From.Periods[i].ObjectStore])
+	}
+	for i, in := range append(stores, a.Others...) {
+		name, isOther := in.Bucket.Name(), i >= len(stores)
+		if slices.ContainsFunc(r.result.Examined, func(e Examined) bool { return e.Store == name }) {
 			continue
 		}
-		listed[in.Bucket.Name()] = true
-		if err := r.list(ctx, in); err != nil {
-			return nil, fmt.Errorf("cannot account for the chunks in %s: %w", in.Bucket.Name(), err)
+		examined := r.list(ctx, in, isOther)
+		if examined.Err != nil && (!isOther || ctx.Err() != nil) {
+			return Audited{}, fmt.Errorf("cannot account for the chunks in %s: %w", name, examined.Err)
 		}
+		r.result.Examined = append(r.result.Examined, examined)
 	}
-	return slices.SortedFunc(maps.Values(r.found), func(x, y LeftBehind) int {
+	slices.SortStableFunc(r.result.LeftBehind, func(x, y LeftBehind) int {
 		return cmp.Or(cmp.Compare(x.Day, y.Day), cmp.Compare(x.Tenant, y.Tenant))
-	}), nil
+	})
+	return r.result, nil
 }
 
 // list judges all chunks of an object store, even those whose period names another one: the period may be wrong.
-func (r *auditing) list(ctx context.Context, in store.ObjectStore) error {
+func (r *auditing) list(ctx context.Context, in store.ObjectStore, isOther bool) Examined {
 	b := *r.From.Bucket
 	b.Deleted = r.From.Requests.Applied
 	b.Chunks = maps.Clone(b.Chunks)
@@ -107,49 +143,96 @@ func (r *auditing) list(ctx context.Context, in store.ObjectStore) error {
 	}
 
 	var batch []Object
-	err := in.Bucket.List(ctx, "", func(info objstore.ObjectInfo) error {
+	days, found := NoDays, map[TenantDay]LeftBehind{}
+	out := Examined{Store: in.Bucket.Name()}
+	out.Err = in.Bucket.List(ctx, "", func(info objstore.ObjectInfo) error {
 		name, err := in.ParseChunkKey(info.Key)
 		isChunk := err == nil && !strings.HasPrefix(info.Key, ownPrefix)
-		if !isChunk || !r.Days.Touch(name.ChunkRef) || r.IsSettled(name) || r.marked.has(name) {
+		if !isChunk || !r.Days.Touch(name.ChunkRef) {
+			return nil
+		}
+		days = days.With(name.ChunkRef)
+		if r.IsSettled(name) || r.marked.has(name) || (r.SkipTooNew && r.isTooNew(info.ModTime)) {
 			return nil
 		}
 		batch = append(batch, Object{ChunkName: name, Size: info.Size, ModTime: info.ModTime})
 		if len(batch) < auditBatch {
 			return nil
 		}
-		err = r.judge(ctx, &b, batch)
+		err = r.judge(ctx, &b, batch, found)
 		batch = batch[:0]
 		return err
 	})
-	if err != nil || len(batch) == 0 {
-		return err
+	if out.Err == nil && len(batch) > 0 {
+		out.Err = r.judge(ctx, &b, batch, found)
 	}
-	return r.judge(ctx, &b, batch)
+	if days != NoDays {
+		out.From = Date(max(days.From, r.Days.From))
+		out.Through = Date(min(days.Through, r.Days.Through))
+	}
+	for _, day := range found {
+		if isOther {
+			day.Store, day.TooNew = out.Store, 0 // The source is not going to index these chunks.
+		}
+		r.result.LeftBehind = append(r.result.LeftBehind, day)
+	}
+	return out
 }
 
-// judge compares the lines of some objects with the copy, and counts the objects that are left behind.
-func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object) error {
+// judge compares the lines of some objects with the copy, and adds the objects that are left behind to found.
+func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object, found map[TenantDay]LeftBehind) error {
+	if r.MaxReads > 0 {
+		// Copies and expired chunks stay for ever. They must not keep the chunks of the last crash from being read.
+		slices.SortStableFunc(objects, func(x, y Object) int { return y.ModTime.Compare(x.ModTime) })
+		n := min(len(objects), r.MaxReads-r.reads)
+		r.reads += n
+		r.result.Unchecked += len(objects) - n
+		objects = objects[:n]
+	}
 	names := make([]schema.ChunkName, len(objects))
 	isTooNew := map[model.ChunkRef]bool{}
 	for i, o := range objects {
 		names[i] = o.ChunkName
 		isTooNew[o.ChunkRef] = r.isTooNew(o.ModTime)
 	}
-	var unread []schema.ChunkName
-	if r.MaxReads > 0 {
-		n := min(len(names), r.MaxReads-r.reads)
-		r.reads += n
-		unread = names[n:]
-		names = names[:n:n]
-	}
-	left := NewChunkSet(b, names)
-	left.Days = &r.Days
-	left.Deletions = b.MissedDeletes(objects)
+	suspects := NewChunkSet(b, names)
+	suspects.Days = &r.Days
+	suspects.Deletions = b.MissedDeletes(objects)
 	var err error
-	if left.Cutoff, err = r.cutoffs(ctx, left); err != nil {
+	if r.CountExpired {
+		if suspects, err = r.lacking(ctx, suspects); err != nil {
+			return err
+		}
+	}
+	if suspects.Cutoff, err = r.cutoffs(ctx, suspects); err != nil {
 		return err
 	}
+	left, err := r.lacking(ctx, suspects)
+	if err != nil {
+		return err
+	}
+	if r.CountExpired {
+		r.result.Expired += len(suspects.Chunks) - len(left.Chunks)
+	}
 
+	for _, name := range left.Chunks {
+		key := TenantDay{Tenant: name.Tenant, Day: max(schema.Day(name.From), r.Days.From)}
+		day, ok := found[key]
+		if !ok {
+			day = LeftBehind{Day: Date(key.Day), Tenant: key.Tenant, Example: name.Key()}
+		}
+		day.Chunks++
+		day.Keys = append(day.Keys, name.Key())
+		if isTooNew[name.ChunkRef] {
+			day.TooNew++
+		}
+		found[key] = day
+	}
+	return nil
+}
+
+// lacking returns the chunks of a set that have lines which the copy lacks, or that cannot be read.
+func (r *auditing) lacking(ctx context.Context, left ChunkSet) (ChunkSet, error) {
 	for _, copied := range r.Copies(left) {
 		var lacking []schema.ChunkName
 		err := left.Subtract(ctx, copied, nil, r.Parallel, func(name schema.ChunkName, lines Lines) error {
@@ -160,24 +243,11 @@ func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object) error
 			return nil
 		})
 		if err != nil {
-			return err
+			return left, err
 		}
 		left.Chunks = sortChunks(lacking)
 	}
-
-	for _, name := range slices.Concat(left.Chunks, unread) {
-		key := TenantDay{Tenant: name.Tenant, Day: max(schema.Day(name.From), r.Days.From)}
-		day, ok := r.found[key]
-		if !ok {
-			day = LeftBehind{Day: Date(key.Day), Tenant: key.Tenant, Example: name.Key()}
-		}
-		day.Chunks++
-		if isTooNew[name.ChunkRef] {
-			day.TooNew++
-		}
-		r.found[key] = day
-	}
-	return nil
+	return left, nil
 }
 
 // isTooNew reports whether a running store may still upload the index rows of an object.

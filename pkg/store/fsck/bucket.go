@@ -42,6 +42,16 @@ type Bucket struct {
 	PerTenantIndex bool
 }
 
+// IndexPlaces names the bucket and the prefix of each period's index. The lock of a write-ahead log has this text.
+func (b *Bucket) IndexPlaces() string {
+	var places []string
+	for i := range b.Periods {
+		p := &b.Periods[i]
+		places = append(places, fmt.Sprintf("%s with the prefix %s", b.Index[i].Name(), p.PathPrefix+p.IndexPrefix))
+	}
+	return strings.Join(slices.Compact(places), " and ")
+}
+
 // Table is a day's index.
 type Table struct {
 	Period int
@@ -113,6 +123,8 @@ type Object struct {
 type Listing struct {
 	// Objects are the chunks that overlap the days.
 	Objects []Object
+	// InWrongStore are the chunks of the days that are in another object store than their period names.
+	InWrongStore []schema.ChunkName
 	OtherObjects
 	// bundles are all bundles, by the days on which their chunks begin.
 	bundles map[bundleDay][]skipstore.ListedBundle
@@ -153,8 +165,12 @@ func (b *Bucket) List(ctx context.Context, days Days, progress func(n int64)) (*
 				return nil //nolint:nilerr // it is counted
 			}
 			progress(1)
-			if b.Periods[b.Periods.At(chunk.From)].ObjectStore == name && days.Touch(chunk.ChunkRef) {
+			switch {
+			case !days.Touch(chunk.ChunkRef):
+			case b.Periods[b.Periods.At(chunk.From)].ObjectStore == name:
 				l.Objects = append(l.Objects, Object{ChunkName: chunk, Size: info.Size, ModTime: info.ModTime})
+			case b.StoreOf(chunk).Bucket.Name() != o.Bucket.Name():
+				l.InWrongStore = append(l.InWrongStore, chunk)
 			}
 			return nil
 		})

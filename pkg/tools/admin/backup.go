@@ -30,7 +30,7 @@ the runtime file, the users file or rule files. Skip indexes are left out, too: 
 The command only reads the store's bucket. The store may be running or stopped, and may be Loki. With -addr, all members
 first flush the lines that they have in memory. That needs the admin scope, and the address of each member in the ring
 must be reachable. Without a flush, the output counts the chunks that the index lacks, and so the snapshot, as after a
-crash.
+crash. It reads 50 of them at most, and counts the others as not checked.
 
 Snapshots share their chunks, so a run copies only the new ones. A snapshot is valid only once it is complete. The
 oldest snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last
@@ -122,9 +122,11 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 		}
 		c.cfg.Flushed = len(failures) == 0
 	}
+	c.cfg.StoreRuns = !from.runsSince().IsZero()
 	result, err := c.backUp(ctx, o, from, place)
 	result.Failures = append(failures, result.Failures...)
 	if err == nil {
+		result.Expired, result.LeftBehind = leftBehind(result.LeftBehind).splitAt(from.firstKeptDay())
 		result.LeftOut = c.leftOut(ctx, from, result.LeftBehind)
 		return result.write(o, c.json)
 	}
@@ -202,7 +204,7 @@ func (c *backupCommand) leftOut(ctx context.Context, from *opened, unindexed lef
 	case chunks > tooNew:
 		left = append(left, unindexed.String()+". If the store has crashed, start it and back up again. If they "+
 			"remain, run logstore check")
-	case chunks > 0 && from.runsSince().IsZero():
+	case chunks > 0:
 		left = append(left, unindexed.String()+". That is normal while the store runs. If it has crashed, start it "+
 			"and back up again")
 	}

@@ -49,6 +49,8 @@ func (t *text) lostDays(days []snapshot.LostDay) {
 type backupResult struct {
 	backup.Result
 	LeftOut []string `json:"left_out"`
+	// Expired has the unindexed chunks of the days whose index Loki's table manager removes.
+	Expired leftBehind `json:"expired,omitempty"`
 }
 
 func (r *backupResult) write(o *cli.IO, asJSON bool) error {
@@ -59,6 +61,13 @@ func (r *backupResult) write(o *cli.IO, asJSON bool) error {
 		r.describeRotation(&out)
 		for _, what := range r.LeftOut {
 			fmt.Fprintf(&out, "not included: %s\n", what)
+		}
+		if len(r.Expired) > 0 {
+			fmt.Fprintf(&out, "expired by table_manager.retention_period: %s\n", r.Expired)
+		}
+		if r.Unchecked > 0 {
+			fmt.Fprintf(&out, "not checked: %s outside the store's index, which may be copies or expired; "+
+				"logstore check reads them all\n", plural(int64(r.Unchecked), "chunk"))
 		}
 		return out.write(o)
 	})

@@ -3,8 +3,10 @@ package admin
 import (
 	"context"
 	"flag"
+	"fmt"
 
 	"logstore/pkg/config/bucketset"
+	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/migrate"
 )
@@ -32,15 +34,17 @@ Without -write it is a dry run, which prints the plan for each day. -verify then
 and tenant by reading everything back through both indexes; with -verify and without -write it compares the existing
 data. A day whose lines are equal passes, even if a compactor has merged its chunks on one side.
 
--verify also lists the chunk objects of the old store. Each one must be copied or marked for deletion, or have only
-lines that are copied, deleted or expired. If the old store is running on this machine, the run is a trial, and chunks
-younger than 30 minutes are reported as too new to judge. Lines that are only in a write-ahead log are not covered. The
-output names the log at ingester.wal.dir if it has such lines.
+-verify also lists the chunks in each object store that -config.file names, except an unused one that is the
+destination's. Each chunk must be copied or marked for deletion, or have only lines that are copied, deleted or expired.
+If a store on this machine holds the lock in ingester.wal.dir and writes the old index, the run is a trial, and chunks
+younger than 30 minutes are too new to judge. Lines that are only in a write-ahead log are not covered. The output names
+the log at ingester.wal.dir if it has such lines.
 
 The exit code is 3 in these cases:
 
   - A chunk cannot be read.
   - The -verify step finds a difference, a chunk that is left behind, or no chunks in the old store.
+  - The -verify step cannot examine an object store that the file names or the bucket records.
   - A pending delete request that exists only in the new store would delete copied lines.
   - A snapshot's lines are copied without the pending delete request that hides them, and nothing shows that the
     request was cancelled.
@@ -127,8 +131,10 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	if deps.To, err = to.store(); err != nil {
 		return err
 	}
+	var unopened []fsck.Examined
 	if c.cfg.Verify {
 		c.cfg.SourceRunsSince = from.runsSince()
+		deps.Others, unopened = from.otherStores(to)
 	}
 	result, err := migrate.Run(ctx, c.cfg, deps)
 	if err != nil {
@@ -145,7 +151,13 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	}
 	noteRuleFiles(ctx, o, from, to)
 	out := migrated(result, c.cfg)
-	out.WAL = wal
+	out.WAL, out.firstKeptDay = wal, from.firstKeptDay()
+	if c.cfg.Verify {
+		if out.Unexamined, err = from.unexamined(ctx, deps.From, to, append(result.Examined, unopened...)); err != nil {
+			return fmt.Errorf("cannot verify: %w", err)
+		}
+		out.Verified = result.EmptyIndex == "" && len(out.LeftBehind)+len(out.Unexamined) == 0
+	}
 	err = out.write(o, c.json)
 	if result.EmptyIndex == "" {
 		return err

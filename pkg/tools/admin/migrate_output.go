@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"logstore/pkg/ruler"
@@ -19,9 +20,10 @@ func migrated(r *migrate.Result, cfg migrate.Config) *rebuilt {
 		Withdrawn:   r.Withdrawn,
 		State:       map[string]int{},
 		Plan:        &r.Plan,
-		Verified:    cfg.Verify && r.EmptyIndex == "" && len(r.LeftBehind) == 0,
 		Differences: r.Differences,
 		LeftBehind:  r.LeftBehind,
+		Expired:     r.Expired,
+		Examined:    slices.DeleteFunc(slices.Clone(r.Examined), func(e fsck.Examined) bool { return e.Err != nil }),
 		Trial:       r.IsTrial,
 	}
 	for _, s := range r.Plan.State {
@@ -44,6 +46,22 @@ func (r *rebuilt) unaccounted() int {
 		return chunks - tooNew
 	}
 	return chunks
+}
+
+// coverage adds the stores and days that a verification has examined, and those that it has not.
+func (t *text) coverage(r *rebuilt) {
+	t.count(int64(r.Expired), "unindexed chunk", "left behind as expired; to copy such lines, first run logstore "+
+		"rebuild-index -write with the old configuration")
+	for _, e := range r.Examined {
+		if e.From == "" {
+			fmt.Fprintf(t, "examined: %s, which has no chunks of the selected days\n", e.Store)
+		} else {
+			fmt.Fprintf(t, "examined: %s, with chunks of %s to %s\n", e.Store, e.From, e.Through)
+		}
+	}
+	for _, place := range r.Unexamined {
+		fmt.Fprintf(t, "not examined: %s\n", place)
+	}
 }
 
 // plan adds the decisions of a migration. Only a dry run shows those about each day.

@@ -35,7 +35,11 @@ requests that were processed. If an unindexed chunk is older than such a request
 the lines that the request had removed. This needs the compactor block of the store's own configuration. In a copy of a
 bucket all objects may look new: create the delete requests again there.
 
-Lines that had expired may come back until retention is next applied.
+Lines that had expired may come back until retention is next applied, or for good if Loki's table manager had removed
+their index: exclude those days with -from.
+
+A chunk that was written under another schema or to another object store than its period names is left out, because no
+query could fetch it. If its lines are nowhere else, the command names it, keeps all old files, and exits with 3.
 
   logstore rebuild-index -config.file=loki.yaml -from 2026-01-10 -to 2026-01-10
   logstore rebuild-index -config.file=loki.yaml -from 2026-01-10 -to 2026-01-10 -write`,
@@ -73,6 +77,8 @@ type rebuilt struct {
 	Leaving int `json:"leaving,omitempty"`
 	// Replaced are the files that were deleted.
 	Replaced []string `json:"replaced,omitempty"`
+	// Misplaced are the keys of the chunks that no query could fetch, and whose lines are nowhere else.
+	Misplaced []string `json:"misplaced,omitempty"`
 	// Withdrawn counts the chunks of earlier runs that migrate takes out of the destination's index.
 	Withdrawn int `json:"withdrawn,omitempty"`
 	// DeleteRequests is the number of delete requests that migrate copied.
@@ -85,9 +91,15 @@ type rebuilt struct {
 	Verified    bool              `json:"verified,omitempty"`
 	Differences []fsck.Difference `json:"differences,omitempty"`
 	LeftBehind  leftBehind        `json:"left_behind,omitempty"`
+	Expired     int               `json:"expired,omitempty"`
+	Examined    []fsck.Examined   `json:"examined,omitempty"`
+	Unexamined  []string          `json:"unexamined,omitempty"`
 	// Trial is set if the source is running. WAL describes its write-ahead log, if that may have unflushed lines.
 	Trial bool   `json:"trial,omitempty"`
 	WAL   string `json:"unflushed_wal,omitempty"`
+
+	// firstKeptDay is the result of opened.firstKeptDay for the source.
+	firstKeptDay string
 }
 
 // dayCount has the numbers of indexed chunks and entries of a tenant's day.
@@ -108,6 +120,15 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 	if err != nil {
 		return nil, err
 	}
+	// A query derives the store and the key of a chunk from its period.
+	misplaced := listing.InWrongStore
+	listing.Objects = slices.DeleteFunc(listing.Objects, func(object fsck.Object) bool {
+		hasWrongKey := object.Layout != b.Periods.LayoutOf(object.From)
+		if hasWrongKey {
+			misplaced = append(misplaced, object.ChunkName)
+		}
+		return hasWrongKey
+	})
 	chunks := make([]schema.ChunkName, 0, len(listing.Objects))
 	for i := range listing.Objects {
 		chunks = append(chunks, listing.Objects[i].ChunkName)
@@ -123,6 +144,9 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 		return nil, err
 	}
 	out := &rebuilt{Written: write, Leaving: staying.Marked}
+	if out.Misplaced, err = b.onlyCopies(ctx, misplaced, staying.Chunks, parallel); err != nil {
+		return nil, err
+	}
 	copier := fsck.Copy{From: b.Bucket, Deletions: escaped, Write: write, Parallel: parallel, Progress: show}
 	out.Indexed, err = copier.Upload(ctx, staying.Chunks, b.Bucket, "rebuilt", func(*fsck.Indexed) error {
 		// A delete request may have been processed since, and the upload would undo it.
@@ -133,7 +157,8 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 		}
 		return err
 	})
-	if err != nil || !write {
+	// If the configuration is wrong, only the old files lead to the misplaced chunks.
+	if err != nil || !write || len(out.Misplaced) > 0 {
 		return out, err
 	}
 	// A withheld chunk may become readable again, and only the old files name it.
@@ -154,6 +179,37 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 		}
 	}
 	return out, nil
+}
+
+// onlyCopies returns the keys of those misplaced chunks that have lines which the indexed chunks lack.
+func (b *opened) onlyCopies(ctx context.Context, misplaced, indexed []schema.ChunkName, parallel int) (keys []string, err error) {
+	if len(misplaced) == 0 {
+		return nil, nil
+	}
+	s, err := b.store()
+	if err == nil {
+		err = s.Requests.Refresh(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	suspects, copies := fsck.NewChunkSet(b.Bucket, misplaced), fsck.NewChunkSet(b.Bucket, slices.Clone(indexed))
+	audit := fsck.Audit{
+		From:     s,
+		Days:     b.days,
+		Parallel: parallel,
+		IsSettled: func(name schema.ChunkName) bool {
+			_, isMisplaced := suspects.Find(name.ChunkRef)
+			_, isIndexed := copies.Find(name.ChunkRef)
+			return isIndexed || !isMisplaced
+		},
+		Copies: func(fsck.ChunkSet) []fsck.ChunkSet { return []fsck.ChunkSet{copies} },
+	}
+	audited, err := audit.Run(ctx)
+	for _, day := range audited.LeftBehind {
+		keys = append(keys, day.Keys...)
+	}
+	return keys, err
 }
 
 // noteDamaged prints a note for each damaged list of deletion marks.
@@ -196,6 +252,11 @@ func (r *rebuilt) write(o *cli.IO, asJSON bool) error {
 	}
 	err := cli.Findings(o.Result(asJSON, r, r.writeText), len(r.Differences), "%s with differences", plural(int64(len(r.Differences)), "day"))
 	err = cli.Findings(err, r.unaccounted(), "keep the old store: it has %s", r.LeftBehind)
+	err = cli.Findings(err, len(r.Unexamined), "keep the old store: not all of it was examined")
+	err = cli.Findings(err, len(r.Misplaced), "%s left out, and all old index files kept: if schema_config is wrong, "+
+		"correct it. Otherwise rebuild the index with the configuration that wrote the chunks, and migrate from it; "+
+		"or remove the chunks, if no store needs them",
+		plural(int64(len(r.Misplaced)), "chunk"))
 	if r.Plan != nil && r.Written {
 		err = findingsOf(err, r.Plan)
 	}
@@ -225,6 +286,9 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	for _, s := range r.Skipped {
 		fmt.Fprintf(&out, "skipped %s: %s\n", s.Key, s.Error)
 	}
+	for _, key := range r.Misplaced {
+		fmt.Fprintf(&out, "left out %s: its period has another schema or object store\n", key)
+	}
 	for _, d := range r.Differences {
 		fmt.Fprintf(&out, "differs: %s of %s: %d chunks with %d entries before, %d with %d now\n",
 			fsck.Date(d.Day), d.Tenant, d.From.Chunks, d.From.Entries, d.To.Chunks, d.To.Entries)
@@ -253,7 +317,8 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	if r.Plan != nil {
 		out.plan(r.Plan, r.Written)
 	}
-	out.leftBehind(r.LeftBehind, r.Trial)
+	out.coverage(r)
+	out.leftBehind(r.LeftBehind, r.Trial, r.firstKeptDay)
 	if r.WAL != "" {
 		fmt.Fprintln(&out, r.WAL)
 	}

@@ -39,7 +39,7 @@ func newBench(t *testing.T, name string) *bench {
 func (b *bench) run(args ...string) (code int, stdout, stderr string) {
 	b.t.Helper()
 	root := &cli.Command{Name: "logstore", Summary: "tools"}
-	root.Sub = []*cli.Command{Inspect(), Check(), Rebuild(), Migrate()}
+	root.Sub = []*cli.Command{Inspect(), Check(), Rebuild(), Migrate(), Backup()}
 	var out, errs bytes.Buffer
 	env := map[string]string{"DATA_DIR": filepath.Dir(b.c.Config), "HTTP_PORT": "1", "GRPC_PORT": "2"}
 	in := &cli.IO{Stdout: &out, Stderr: &errs, LookupEnv: func(name string) (string, bool) { v, ok := env[name]; return v, ok }}

@@ -11,15 +11,16 @@ import (
 const maxAuditReads = 50
 
 // leftBehind returns the store's chunks with lines that the new snapshot lacks, because the index lacks them.
-func (r *run) leftBehind(ctx context.Context) ([]fsck.LeftBehind, error) {
+func (r *run) leftBehind(ctx context.Context) (fsck.Audited, error) {
 	if err := r.From.Requests.Refresh(ctx); err != nil {
-		return nil, err
+		return fsck.Audited{}, err
 	}
 	audit := fsck.Audit{
-		From:     r.From,
-		Days:     fsck.AllDays,
-		MaxReads: maxAuditReads,
-		Parallel: r.Parallel,
+		From:       r.From,
+		Days:       fsck.AllDays,
+		SkipTooNew: r.StoreRuns,
+		MaxReads:   maxAuditReads,
+		Parallel:   r.Parallel,
 		IsSettled: func(name schema.ChunkName) bool {
 			e := r.chunks.find(name.ChunkRef)
 			return e != nil && e.has(taken)

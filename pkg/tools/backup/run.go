@@ -26,6 +26,8 @@ type Config struct {
 	AcceptLoss bool
 	// Flushed is set if all members have flushed their lines.
 	Flushed bool
+	// StoreRuns is set if the store is known to run, and so is going to index its newest chunks.
+	StoreRuns bool
 	// Retention is the policy in the store's configuration. A bucket of Loki has no record of it.
 	Retention retention.Policy
 }
@@ -53,6 +55,8 @@ type Result struct {
 	// LeftBehind are the store's chunks that its index lacks, and so the snapshot. A flush uploads the index, so a run
 	// with Config.Flushed does not look for them.
 	LeftBehind []fsck.LeftBehind `json:"left_behind,omitempty"`
+	// Unchecked counts further chunks that the index lacks, whose lines were not compared with the snapshot.
+	Unchecked int `json:"unchecked,omitempty"`
 	// Failures are the errors that have not prevented the snapshot.
 	Failures []string `json:"failures,omitempty"`
 }
@@ -163,9 +167,11 @@ func (r *run) backUp(ctx context.Context) error {
 		_ = r.remove(ctx, key) // A note that stays costs the next run some reads.
 	}
 	if !r.Flushed {
-		if r.result.LeftBehind, err = r.leftBehind(ctx); err != nil {
+		audited, err := r.leftBehind(ctx)
+		if err != nil {
 			r.Notef("cannot tell whether the store has chunks that its index lacks, as after a crash: %v", err)
 		}
+		r.result.LeftBehind, r.result.Unchecked = audited.LeftBehind, audited.Unchecked
 	}
 	if err := r.rotate(ctx); err != nil {
 		r.result.Failures = append(r.result.Failures, "cannot remove old snapshots and chunks: "+err.Error())

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/store"
 	"logstore/pkg/store/fsck"
 )
 
@@ -29,7 +30,7 @@ type Config struct {
 	Write bool
 	// Verify reads the destination back at the end, and accounts for each chunk object of the source.
 	Verify bool
-	// SourceRunsSince is the start of a store that is known to run in the place of the source, or zero.
+	// SourceRunsSince is the start of a store that is known to write the source's index, or zero.
 	SourceRunsSince time.Time
 	Deleted         Choice
 	// KeepMatching keeps the destination's lines of unknown origin that a request of the source matches.
@@ -44,6 +45,8 @@ type Config struct {
 type Deps struct {
 	From *fsck.Store
 	To   *fsck.Store
+	// Others are the source's object stores that no period of either side uses. Config.Verify looks into them.
+	Others []store.ObjectStore
 	fsck.Reporter
 }
 
@@ -122,9 +125,9 @@ type Result struct {
 	PendingRequests int
 	// EmptyIndex says where the run has looked for the source's index, if it has found no chunk there.
 	EmptyIndex string
-	// Differences and LeftBehind are set by Config.Verify.
+	// Differences and Audited are set by Config.Verify.
 	Differences []fsck.Difference
-	LeftBehind  []fsck.LeftBehind
+	fsck.Audited
 	// IsTrial is set by Config.Verify if the source runs, and so is going to index its newest chunks.
 	IsTrial bool
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
@@ -58,7 +57,7 @@ func (r *run) plan(ctx context.Context) (err error) {
 		return err
 	}
 	if len(r.chunks.source.Chunks) == 0 {
-		r.result.EmptyIndex = indexPlaces(r.From.Bucket)
+		r.result.EmptyIndex = r.From.IndexPlaces()
 	}
 	if err := r.requireOtherTables(); err != nil {
 		return err
@@ -79,16 +78,6 @@ func (r *run) plan(ctx context.Context) (err error) {
 		return nil
 	}
 	return r.requireAffectedDays(ctx)
-}
-
-// indexPlaces names the bucket and the prefix of each period's index.
-func indexPlaces(b *fsck.Bucket) string {
-	var places []string
-	for i := range b.Periods {
-		p := &b.Periods[i]
-		places = append(places, fmt.Sprintf("%s with the prefix %s", b.Index[i].Name(), p.PathPrefix+p.IndexPrefix))
-	}
-	return strings.Join(slices.Compact(places), " and ")
 }
 
 // isSelected reports whether the source would have the lines of a chunk. A restore may have left them out.

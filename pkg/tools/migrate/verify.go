@@ -27,24 +27,26 @@ func (r *run) verify(ctx context.Context) error {
 		return err
 	}
 	r.result.IsTrial = !r.SourceRunsSince.IsZero()
-	r.result.LeftBehind, err = r.leftBehind(ctx, there, found.Skipped)
+	r.result.Audited, err = r.leftBehind(ctx, there, found.Skipped)
 	return err
 }
 
 // leftBehind returns the source's objects with lines that neither index has. The lines of the source's index need no
 // second look: each one is in the destination, is left out on purpose, or makes a difference. The destination's index
 // explains the chunks that the new store has written to a bucket which it shares with the source.
-func (r *run) leftBehind(ctx context.Context, there fsck.ChunkSet, unread []fsck.Skipped) ([]fsck.LeftBehind, error) {
+func (r *run) leftBehind(ctx context.Context, there fsck.ChunkSet, unread []fsck.Skipped) (fsck.Audited, error) {
 	isUnread := map[string]bool{}
 	for _, s := range unread {
 		isUnread[s.Key] = true
 	}
 	source := fsck.ChunkSet{Bucket: r.From.Bucket, Chunks: r.chunks.source.Chunks}
 	audit := fsck.Audit{
-		From:      r.From,
-		Days:      r.Days,
-		RunsSince: r.SourceRunsSince,
-		Parallel:  r.Parallel,
+		From:         r.From,
+		Others:       r.Others,
+		Days:         r.Days,
+		RunsSince:    r.SourceRunsSince,
+		Parallel:     r.Parallel,
+		CountExpired: true,
 		IsSettled: func(name schema.ChunkName) bool {
 			if _, isIndexed := source.Find(name.ChunkRef); isIndexed || !r.isSelected(name) {
 				return true
