@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
@@ -6,7 +7,7 @@ const { canSplit, splitBy, withFigure } = await source('explore/charts/split.ts'
 const { titleOf } = await source('explore/charts/title.ts');
 const { allLevels, levelsIn, onlyLevels } = await source('explore/fields/levels.ts');
 const { isMetric, logPart } = await source('logql.ts');
-const { firings, ruleYAML, toStored } = await source('saved/rule.ts');
+const { durationMs, firings, ruleYAML, toStored } = await source('saved/rule.ts');
 
 test('a chart is split by a label or a field', () => {
   const pod = { name: 'pod', sources: ['label'] };
@@ -61,14 +62,22 @@ test('a rule includes the newest lines on request', () => {
   assert.doesNotMatch(yaml(rule), /lines/);
 });
 
-test('when an alert would have fired', () => {
-  const minutes = (values, rule, wait) =>
-    firings(values, rule, wait * 60e3, 60e3).map((times) => times.map((ms) => ms / 60e3).join('-'));
-  const values = [1, 9, 9, 9, 1, 9, 1, 9, 9].map((value, i) => [i * 60, String(value)]);
-  assert.deepEqual(minutes(values, { op: '>', limit: 5 }, 1), ['2-3', '8-8']);
-  assert.deepEqual(minutes(values, { op: '>', limit: 9 }, 0), []);
-  assert.deepEqual(minutes(values, { op: '<', limit: 5 }, 0), ['0-0', '4-4', '6-6']);
-  assert.deepEqual(minutes(values, { op: '>=', limit: 9 }, 1), ['2-3', '8-8']);
-  const absent = [1, 2, 3, 10, 20, 21].map((minute) => [minute * 60, '1']);
-  assert.deepEqual(minutes(absent, {}, 1), ['2-3', '21-21']);
+test('an alert would have fired when the ruler says so', () => {
+  const minutes = (values, rule, example) => {
+    const [wait, keep] = [example.for, example.keep_firing_for ?? '0s'].map(durationMs);
+    const schedule = { step: 60e3, end: example.holds.length * 60e3 - 30e3, wait, keep };
+    return firings(values, rule, schedule).map((times) => times.map((ms) => ms / 60e3).join('-'));
+  };
+  const examples = JSON.parse(readFileSync(new URL('../../pkg/ruler/rules/testdata/firings.json', import.meta.url)));
+  for (const example of examples) {
+    // The store rounds the end of the range up to a whole step.
+    const values = [...`${example.holds}x`].map((letter, i) => [i * 60, letter === 'x' ? '9' : '1']);
+    assert.deepEqual(minutes(values, { op: '>', limit: 5 }, example), example.fires);
+    assert.deepEqual(minutes(values, { op: '>=', limit: 9 }, example), example.fires);
+    assert.deepEqual(minutes(values, { op: '>', limit: 9 }, example), []);
+    const low = values.map(([at, value]) => [at, `${-value}`]);
+    assert.deepEqual(minutes(low, { op: '<', limit: -5 }, example), example.fires);
+    const present = values.filter(([, value]) => value === '9');
+    assert.deepEqual(minutes(present, {}, example), example.fires);
+  }
 });

@@ -107,11 +107,11 @@ export function RuleRows({ rule, namespace, group, index, found, children }: Pro
       </tr>
       {test.answers && under(test.answers)}
       {rule.lastError && under(rule.lastError, 'why')}
-      {rule.lastError && rule.state === 'firing' && under('Its alerts keep firing until an evaluation succeeds.')}
+      {rule.lastError && rule.state === 'firing' && under('No alert ends while the query fails or data is missing.')}
       {missed.length > 0 && under(<div class="history">Not delivered: {missed.map(incidentLink)}</div>, 'doubt')}
       {rule.warning && under(`Warning: ${rule.warning}.`, 'doubt')}
       {found?.warnings.map((warning) => under(warning, 'doubt'))}
-      {found && under(factsOf(found), 'quiet')}
+      {found && under(`${found.summary ?? ''} ${factsOf(found)}`, 'quiet')}
       {wholeHistory && under(<div class="history">Fired before: {earlier.map(incidentLink)}</div>)}
     </>
   );

@@ -46,18 +46,26 @@ function evaluationText({ groups }: Rules): string {
 
 const isExempt = ({ annotations, labels }: RuleStatus) => annotations?.audit === 'skip' || labels?.audit === 'skip';
 
-// useAudits checks all rules on request, one after the other. The results are kept by query, so an edit drops its own.
+// audited returns the parameters of a rule's audit, as JSON.
+function audited(rule: RuleStatus, { interval, limit }: Rules['groups'][number]): string {
+  const time = (seconds = 0) => `${Math.round(seconds * 1e3)}ms`;
+  const settings = { alert: rule.name, for: time(rule.duration), keep_firing_for: time(rule.keepFiringFor) };
+  const rules = [{ ...(rule.type === 'recording' ? { record: rule.name } : settings), labels: rule.labels }];
+  return JSON.stringify({ expr: rule.query, group: JSON.stringify({ interval: time(interval), limit, rules }) });
+}
+
+// useAudits checks all rules on request, one after the other. Results are kept by parameters, so an edit drops its own.
 function useAudits({ groups }: Rules) {
   const [audits, setAudits] = useState<Record<string, Audit>>({});
   const [progress, setProgress] = useState('');
   const stop = useRef(new AbortController()).current;
   useEffect(() => () => stop.abort(), []);
   const checkAll = async () => {
-    const queries = new Set(groups.flatMap(({ rules }) => rules.flatMap((rule) => (isExempt(rule) ? [] : rule.query))));
+    const queries = new Set(groups.flatMap((g) => g.rules.flatMap((rule) => (isExempt(rule) ? [] : audited(rule, g)))));
     const found: Record<string, Audit> = {};
     for (const [i, query] of [...queries].entries()) {
       setProgress(`Checking ${i + 1} of ${queries.size}…`);
-      found[query] = await audit(query, stop.signal);
+      found[query] = await audit(JSON.parse(query), stop.signal);
       setAudits({ ...found });
     }
     setProgress('');
@@ -71,12 +79,12 @@ export function RulesPart({ rules }: { rules: Rules }) {
   const [error, setError] = useState('');
   const features = useFeatures();
   const { audits, progress, check } = useAudits(rules);
-  const rows = rules.groups.flatMap(({ file: namespace, name: group, rules: all }) =>
+  const rows = rules.groups.flatMap(({ file: namespace, name: group, rules: all }, at) =>
     all.map((rule, index) => {
       // Rules of a group may share a name, so the place counts.
       const listed = rules.stored?.filter((s) => s.namespace === namespace && s.group === group)[index];
       const stored = listed && ruleName(listed.rule) === rule.name ? listed : undefined;
-      const found = isExempt(rule) ? undefined : audits[rule.query];
+      const found = isExempt(rule) ? undefined : audits[audited(rule, rules.groups[at])];
       return { namespace, group, rule, index, found, state: stateOf(rule, found), stored };
     }),
   );

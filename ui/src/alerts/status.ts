@@ -29,6 +29,7 @@ export interface RuleStatus {
   annotations?: Labels;
   // duration is the pending period in seconds.
   duration?: number;
+  keepFiringFor?: number;
   lastError?: string;
   warning?: string;
   alerts?: Alert[];
@@ -40,6 +41,7 @@ interface Group {
   name: string;
   file: string;
   interval: number;
+  limit?: number;
   rules: RuleStatus[];
   lastEvaluation?: string;
   // working is the number of other Alertmanagers that do get the alerts.

@@ -74,7 +74,8 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   const { start: selected, end } = useMemo(() => untilNow(resolveRange(range)), [range]);
   // In a few minutes around an incident, a rare event would look usual.
   const start = Math.min(selected, end - 3600e3);
-  const step = Math.max(60e3, niceStep(end - start, 500));
+  // A day has the times of the rule's own evaluations.
+  const step = Math.max(durationMs(edit?.interval ?? '1m'), niceStep(end - start, 1500));
   const preview = usePreview(input, edit?.rule.expr, start, end, step);
   const previewed = preview?.of === input;
   const { rule, search } = preview ?? {};
@@ -267,7 +268,12 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                 </p>
               )}
               {rule && preview?.series && (
-                <Trial rule={rule} wait={details.wait} series={preview.series} start={start} end={end} step={step} />
+                <Trial
+                  {...{ rule, start, end, step }}
+                  series={preview.series}
+                  wait={durationMs(details.wait)}
+                  keep={durationMs(stored.keep_firing_for ?? '0s')}
+                />
               )}
               {rule && <Findings expr={rule.expr} search={search} start={start} end={end} />}
               <LabelsInput labels={details.labels} set={(labels) => amend({ labels })} />

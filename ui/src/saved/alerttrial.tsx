@@ -7,18 +7,15 @@ import { clockText, spanText } from '../span';
 import { emptyGroup } from '../text';
 import { union } from './export';
 import type { Meaning } from './meaning';
-import { durationMs, firings, holds } from './rule';
+import { firings, holds, type Schedule } from './rule';
 import './alerttrial.css';
 
 type Interval = [from: number, to: number];
 
-interface Props {
+interface Props extends Schedule {
   rule: Meaning;
-  wait: string;
   series: Series[];
   start: number;
-  end: number;
-  step: number;
 }
 
 // mostDrawn is how many series the chart has, which is the number of its colours.
@@ -119,9 +116,9 @@ function Ages({ rule, series, end }: Props) {
 }
 
 export function Trial(props: Props) {
-  const { rule, series, start, end, step } = props;
+  const { rule, series, start, end } = props;
   const fired = series
-    .map((s) => ({ name: nameOf(s, rule), at: firings(s.values, rule, durationMs(props.wait), step) }))
+    .map((s) => ({ name: nameOf(s, rule), at: firings(s.values, rule, props) }))
     .filter(({ at }) => at.length > 0);
   const times = union(fired.flatMap(({ at }) => at));
   const [first] = times;

@@ -5,13 +5,14 @@ import { Notice } from '../parts';
 import type { Search } from '../search/refine';
 
 export interface Audit {
+  summary?: string;
   facts: string[];
   warnings: string[];
   unchecked?: string;
 }
 
-export const audit = (expr: string, signal?: AbortSignal): Promise<Audit> =>
-  json<{ audit: Audit }>('/logstore/api/v1/search/audit', { expr }, signal).then(
+export const audit = (rule: { expr: string; group?: string }, signal?: AbortSignal): Promise<Audit> =>
+  json<{ audit: Audit }>('/logstore/api/v1/search/audit', rule, signal).then(
     (answer) => answer.audit,
     (error) => (signal?.aborted ? Promise.reject(error) : { facts: [], warnings: [], unchecked: error.message }),
   );
@@ -29,7 +30,7 @@ interface Props {
 
 // Findings has the audit of a rule that is being written, and the notes of its search.
 export function Findings({ expr, search, start, end }: Props) {
-  const found = useLoad((signal) => audit(expr, signal), [expr]);
+  const found = useLoad((signal) => audit({ expr }, signal), [expr]);
   const advice = useLoad(async (signal) => search && translate(search.text, start, end, signal, true), [search?.text]);
   const notes = (!advice.loading && advice.data?.notes) || [];
   const result = found.loading ? undefined : found.data;

@@ -82,18 +82,29 @@ export const holds = (value: number, { op, limit }: Meaning) =>
     ? value !== limit
     : op.includes(value > limit ? '>' : value < limit ? '<' : value === limit ? '=' : '!'));
 
-// firings are the times in which a series met the condition for at least as long as the rule waits. A missing step
-// ends an alert, as it does in the ruler. Times are milliseconds.
-export function firings(values: [number, string][], rule: Meaning, wait: number, step: number): [number, number][] {
-  const runs: [number, number][] = [];
+// Schedule has the times of a rule's evaluations, and its waits, in milliseconds.
+export interface Schedule {
+  step: number;
+  end: number;
+  wait: number;
+  keep: number;
+}
+
+// firings are the times from when the alert of a series fires until it is resolved, or until the last evaluation. The
+// form does not ask the store, so that it follows each key. pkg/ruler/rules/testdata/firings.json ties it to the ruler.
+export function firings(values: [number, string][], rule: Meaning, { step, end, wait, keep }: Schedule) {
+  const whole = (ms: number) => Math.ceil(ms / step) * step;
+  const runs: [from: number, to: number][] = [];
   for (const [seconds, text] of values) {
     const at = seconds * 1e3;
-    if (!holds(Number(text), rule)) continue;
+    if (!holds(Number(text), rule) || at > end) continue;
     const last = runs.at(-1);
-    if (last && at - last[1] < 1.5 * step) last[1] = at;
-    else runs.push([at, at]);
+    if (!last || at > last[1]) runs.push([at + whole(wait), 0]);
+    const run = runs.at(-1)!;
+    run[1] = at + step + (at >= run[0] ? whole(keep) : 0);
   }
-  return runs.filter(([from, to]) => to - from >= wait).map(([from, to]) => [from + wait, to]);
+  const last = end - (end % step);
+  return runs.filter(([from, to]) => from < to).map(([from, to]): [number, number] => [from, Math.min(to, last)]);
 }
 
 // lowThreshold proposes half of the median of the values above zero.

@@ -9,6 +9,7 @@ export interface StoredRule {
   record?: string;
   expr: string;
   for?: string;
+  keep_firing_for?: string;
   labels?: Texts;
   annotations?: Texts;
 }
@@ -18,6 +19,8 @@ export interface ListedRule {
   group: string;
   rule: StoredRule;
   read_only?: boolean;
+  // interval is that of the group.
+  interval?: string;
 }
 
 const path = '/loki/api/v1/rules';
