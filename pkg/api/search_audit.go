@@ -3,10 +3,15 @@ package api
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
+	"net/url"
 	"time"
 
+	"logstore/pkg/auth"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier/search"
+	"logstore/pkg/ruler/rules"
 )
 
 // searchAudit checks the expression of a rule against the lines of the last week, and saves nothing.
@@ -16,10 +21,15 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("expected the parameter expr with the expression of a rule")
 	}
 
+	rule, err := a.auditedRule(r, expr)
+	if err != nil {
+		return err
+	}
+
 	var out search.Audit
 	r, warnings := withWarnings(r)
-	err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-		out, err = search.AuditRule(ctx, a.deps.Querier, expr, time.Now())
+	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
+		out, err = search.AuditRule(ctx, a.deps.Querier, rule, time.Now())
 		return refusedAsBadRequest(err)
 	})
 	if err != nil {
@@ -29,10 +39,38 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 	if incomplete := warnings.List(); len(incomplete) > 0 {
 		out.Unchecked = cmp.Or(out.Unchecked, incomplete[0])
 		out.Warnings = out.Warnings[:0]
+		out.Summary, out.Firings = "", out.Firings[:0]
 		if warning := search.NeverFires(expr); warning != "" {
 			out.Warnings = append(out.Warnings, warning)
 		}
 	}
 	// At the top, clients would take the key warnings for those of an incomplete result.
 	return writeJSON(w, http.StatusOK, map[string]any{"audit": out})
+}
+
+// auditedRule returns the rule with an expression. The parameter group has its other settings.
+func (a *API) auditedRule(r *http.Request, expr string) (search.AuditedRule, error) {
+	group, err := rules.DecodeGroup([]byte(cmp.Or(r.Form.Get("group"), "rules: [{}]")))
+	if err != nil {
+		return search.AuditedRule{}, badRequest("invalid parameter group: %v", err)
+	}
+	if len(group.Rules) != 1 {
+		return search.AuditedRule{}, badRequest("invalid parameter group: expected one rule, found %d", len(group.Rules))
+	}
+	group.Rules[0].Expr = expr
+	ids, err := tenant.IDs(r.Context())
+	if err != nil {
+		return search.AuditedRule{}, err
+	}
+	// Templates can take much time and memory, so only those who may store them can have them run.
+	if user := auth.From(r.Context()); user != nil && !user.MayIn(auth.Manage, ids) {
+		for _, set := range []map[string]string{group.Labels, group.Rules[0].Labels} {
+			maps.DeleteFunc(set, func(_, value string) bool { return rules.IsTemplate(value) })
+		}
+	}
+	options := rules.Options{ExternalURL: &url.URL{}, DefaultInterval: time.Minute}
+	if a.deps.Ruler != nil {
+		options = a.deps.Ruler.Options(ids[0])
+	}
+	return search.AuditedRule{Group: group, Options: options}, nil
 }

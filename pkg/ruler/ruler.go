@@ -286,7 +286,7 @@ func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup, got 
 		if old != nil && old.text == string(text) {
 			continue
 		}
-		run := &runner{r: r, key: k, eval: rules.NewEvaluator(e.group, r.options(k.tenant)), text: string(text)}
+		run := &runner{r: r, key: k, eval: rules.NewEvaluator(e.group, r.Options(k.tenant)), text: string(text)}
 		var last time.Time
 		if old != nil {
 			old.stop()
@@ -317,8 +317,8 @@ func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup, got 
 	}
 }
 
-// options returns the settings that the groups of a tenant share.
-func (r *Ruler) options(id string) rules.Options {
+// Options returns the settings that the groups of a tenant share.
+func (r *Ruler) Options(id string) rules.Options {
 	return rules.Options{
 		ExternalURL: r.cfg.ExternalURL, ExternalLabels: r.cfg.ExternalLabels, ResendDelay: r.cfg.ResendDelay,
 		DefaultInterval: r.cfg.EvaluationInterval, OutageTolerance: r.cfg.ForOutageTolerance, GracePeriod: r.cfg.ForGracePeriod,

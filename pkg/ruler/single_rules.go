@@ -28,6 +28,11 @@ type ListedRule struct {
 	Rule      rules.Rule `json:"rule"`
 	// ReadOnly is true for a rule of a file.
 	ReadOnly bool `json:"read_only,omitempty"`
+	// These are the settings of the group.
+	Interval    rules.Duration    `json:"interval,omitzero"`
+	QueryOffset *rules.Duration   `json:"query_offset,omitempty"`
+	Limit       int               `json:"limit,omitempty"`
+	Labels      map[string]string `json:"labels,omitempty"`
 }
 
 // RuleChange adds, replaces or removes one rule of a group.
@@ -48,8 +53,16 @@ func (r *Ruler) Rules(ctx context.Context, tenant string) ([]ListedRule, error) 
 	listed := []ListedRule{}
 	for _, e := range got.sorted(tenant) {
 		for _, rule := range e.group.Rules {
-			listed = append(listed,
-				ListedRule{Namespace: e.namespace, Group: e.group.Name, Rule: rule, ReadOnly: e.file != ""})
+			listed = append(listed, ListedRule{
+				Namespace:   e.namespace,
+				Group:       e.group.Name,
+				Rule:        rule,
+				ReadOnly:    e.file != "",
+				Interval:    e.group.Interval,
+				QueryOffset: e.group.QueryOffset,
+				Limit:       e.group.Limit,
+				Labels:      e.group.Labels,
+			})
 		}
 	}
 	return listed, nil

@@ -27,5 +27,5 @@ func (r *Ruler) TestAlert(ctx context.Context, tenant, namespace, group, rule st
 		return rules.DueAlert{}, invalid(fmt.Sprintf("the group has no alerting rule %q: "+
 			"set the parameter rule to a name, or to a position counted from 1", truncate.Short(rule)))
 	}
-	return rules.NewEvaluator(g, r.options(tenant)).TestAlert(ctx, index, time.Now()), nil
+	return rules.NewEvaluator(g, r.Options(tenant)).TestAlert(ctx, index, time.Now()), nil
 }

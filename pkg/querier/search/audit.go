@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -20,28 +19,39 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
+	"logstore/pkg/ruler/rules"
 )
 
 // This file checks a rule against the stored lines. A rule that cannot fire and a rule with nothing to report both have
 // an empty result, so emptiness alone is never a reason for a warning. audit_streams.go looks for evidence in the
-// selectors, audit_fields.go in the stages, and never_fires.go in the text alone.
+// selectors, audit_fields.go in the stages, audit_levels.go in both, and never_fires.go in the text alone.
 
 const (
 	// auditedTime is how far back lines are looked up, and replayedTime how far back the rule is evaluated.
 	auditedTime  = 7 * 24 * time.Hour
 	replayedTime = 24 * time.Hour
-	// auditStep is the resolution of both.
+	// auditStep is the resolution of the lookups.
 	auditStep = 5 * time.Minute
 )
 
 // Audit is the result of AuditRule. Its lists are not nil.
 type Audit struct {
+	// Summary says how often an alerting rule would have fired in the last day, and Firings when.
+	Summary string             `json:"summary,omitempty"`
+	Firings []rules.FiredAlert `json:"firings"`
 	// Facts describe what the rule sees, also if nothing is wrong.
 	Facts []string `json:"facts"`
 	// Warnings have the evidence that the rule cannot do its job, each with the likely cure.
 	Warnings []string `json:"warnings"`
 	// Unchecked is the reason why some checks were left out, or empty.
 	Unchecked string `json:"unchecked,omitempty"`
+}
+
+// AuditedRule is a rule with the settings under which the ruler runs it.
+type AuditedRule struct {
+	// Group has only that rule.
+	Group   rules.Group
+	Options rules.Options
 }
 
 // AuditStore answers the lookups of an audit. *querier.Querier implements it.
@@ -57,10 +67,13 @@ type auditor struct {
 	// user is the caller's context. All limits apply to its queries, as they do to those of the ruler.
 	user context.Context
 	out  Audit
+	// levels has the filters for levels in all queries of the rule.
+	levels []levelFilter
 }
 
-// AuditRule checks the expression of a rule against the week before now. It fails only if the text is no metric query.
-func AuditRule(ctx context.Context, s AuditStore, text string, now time.Time) (Audit, error) {
+// AuditRule checks a rule against the week before now. It fails only if its expression is no metric query.
+func AuditRule(ctx context.Context, s AuditStore, rule AuditedRule, now time.Time) (Audit, error) {
+	text := rule.Group.Rules[0].Expr
 	parsed, err := syntax.Parse(text)
 	if err != nil {
 		return Audit{}, err
@@ -75,7 +88,10 @@ func AuditRule(ctx context.Context, s AuditStore, text string, now time.Time) (A
 		lookups: lookups{querier: s, interval: week, err: err},
 		store:   s,
 		user:    ctx,
-		out:     Audit{Facts: []string{}, Warnings: []string{}},
+		out:     Audit{Firings: []rules.FiredAlert{}, Facts: []string{}, Warnings: []string{}},
+	}
+	for _, r := range rangesIn(expr) {
+		a.levels = append(a.levels, levelFiltersOf(r.Query)...)
 	}
 
 	// If the caller may not run the rule, nothing is looked up.
@@ -88,7 +104,7 @@ func AuditRule(ctx context.Context, s AuditStore, text string, now time.Time) (A
 			a.checkRange(r, awaited[r], fires || r.Unwrap.IsTimestamp())
 		}
 	})
-	hasValues, err := a.replay(text, expr)
+	hasValues, err := a.newReplay(rule, expr).run(expr)
 	if failure = cmp.Or(failure, err); failure != nil {
 		a.warnOfFailure(expr, failure)
 	}
@@ -179,20 +195,21 @@ func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bo
 	if len(matchers) == 0 || len(matchers) == 1 && syntax.IsAllStreams(matchers[0]) {
 		selector = "It"
 	}
+	var last int64
 	if len(streams) == 0 {
 		a.fact("%s selects no stream in %s.", selector, a.period(auditedTime))
 	} else {
 		a.fact("%s selects %s.", selector, describeStreams(streams))
-		if last := a.lastLine(r.Query); last == 0 {
+		if last = a.lastLine(r.Query); last == 0 {
 			a.fact("There is no line%s in %s.", describeFilters(r.Query), a.period(auditedTime))
 		} else {
 			a.fact("The last line%s is from %s.", describeFilters(r.Query), a.when(last))
 		}
 	}
-	if mayBeSilent || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
+	own := queryOf(matchers, nil, r.Query.Stages...)
+	if mayBeSilent || a.warnOfLevel(r.Query, last) || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
 		return
 	}
-	own := queryOf(matchers, nil, r.Query.Stages...)
 	a.checkNeeds(own, r.Unwrap)
 	a.checkUnits(own)
 }
@@ -287,11 +304,11 @@ func (a *auditor) checkDurations(query *syntax.LogQuery, terms []string) {
 
 // ask runs a metric query as the caller. An error that the ruler would get, too, is the failure. Any other error ends
 // the audit.
-func (a *auditor) ask(req engine.MetricRequest) (_ engine.Value, failure error) {
+func (a *auditor) ask(ctx context.Context, req engine.MetricRequest) (_ engine.Value, failure error) {
 	if a.err != nil {
 		return nil, nil
 	}
-	res, err := a.store.Query(a.user, req)
+	res, err := a.store.Query(ctx, req)
 	querier.Warn(a.user, res.Warnings...)
 	for _, kind := range []error{
 		engine.ErrPipeline, engine.ErrMaxSeries, engine.ErrManyToMany, engine.ErrDuplicateSeries,
@@ -306,7 +323,7 @@ func (a *auditor) ask(req engine.MetricRequest) (_ engine.Value, failure error) 
 
 func (a *auditor) evaluate(text string, expr syntax.SampleExpr, at int64) (fires bool, failure error) {
 	query := engine.Query{Text: text, Expr: expr, Start: at, End: at}
-	value, failure := a.ask(engine.MetricRequest{Query: query, Instant: true})
+	value, failure := a.ask(a.user, engine.MetricRequest{Query: query, Instant: true})
 	vector, _ := value.(engine.Vector)
 	return len(vector) > 0 && isCondition(expr), failure
 }
@@ -317,79 +334,13 @@ func isCondition(expr syntax.SampleExpr) bool {
 	return ok && (syntax.IsComparison(e.Op) || syntax.IsSetOperator(e.Op))
 }
 
-// extreme returns the highest or the lowest point of an aggregation over the last day, or nil if it has no point.
-func (a *auditor) extreme(op string, of syntax.SampleExpr) (best *engine.Point, failure error) {
-	const leastStep = 10 * time.Second // A day of these stays below the 11,000 points of a query.
-	step := auditStep
-	syntax.Walk(of, func(e syntax.Expr) {
-		if r, ok := e.(*syntax.RangeAggregation); ok {
-			step = min(step, max(r.Range, leastStep))
-		}
-	})
-	// A step in the future would see too few lines.
-	end := a.interval.End - a.interval.End%int64(step)
-	expr := &syntax.VectorAggregation{Op: op, Expr: of}
-	query := engine.Query{Text: expr.String(), Expr: expr, Start: end - int64(replayedTime), End: end}
-	value, failure := a.ask(engine.MetricRequest{Query: query, Step: step})
-	matrix, _ := value.(engine.Matrix)
-	for _, series := range matrix {
-		for _, p := range series.Points {
-			// Of equal values, the latest is the most useful.
-			if !math.IsNaN(p.V) && (best == nil || p.V == best.V || (p.V < best.V) == (op == syntax.OpMin)) {
-				best = &p
-			}
-		}
-	}
-	return best, failure
-}
-
-// replay evaluates the rule over the last day, and adds the fact of how near it came to firing.
-func (a *auditor) replay(text string, expr syntax.SampleExpr) (hasValues bool, failure error) {
-	if syntax.IsScalar(expr) {
-		return true, nil
-	}
-	day := a.period(replayedTime)
-	head := chain(chain(expr, "unless")[0], "and")[0]
-	if value, op, limit := comparisonOf(head); op != "" {
-		word, aggregate := "highest", syntax.OpMax
-		if op[0] == '<' || op == "==" {
-			word, aggregate = "lowest", syntax.OpMin
-		}
-		best, failure := a.extreme(aggregate, value)
-		if failure != nil {
-			return false, failure
-		}
-		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
-		if hasValues = best != nil; hasValues {
-			a.fact("The %s value in %s was %.6g, at %s. %s", word, day, best.V, a.when(best.T*1e6), condition)
-		} else {
-			a.fact("It had no value in %s. %s", day, condition)
-		}
-		// Without other conditions, a rule that stays clear of its threshold has no series to count.
-		if head == expr && (!hasValues || op != "==" && !holdsFor(best.V, op, limit)) {
-			return hasValues, nil
-		}
-	}
-
-	most, failure := a.extreme(syntax.OpCount, expr)
-	if most == nil {
-		if failure == nil {
-			a.fact("Its result was empty throughout %s.", day)
-		}
-		return hasValues && head == expr, failure
-	}
-	a.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), day, a.when(most.T*1e6))
-	_, failure = a.evaluate(text, expr, most.T*1e6)
-	return true, failure
-}
-
 // warnOfFailure names the stage that has failed, if the newest line with an error shows it.
 func (a *auditor) warnOfFailure(expr syntax.SampleExpr, failure error) {
 	reason, _, _ := strings.Cut(failure.Error(), "\n")
 	reason = truncate.Prefix(strings.TrimSuffix(redact.Places(reason), "."), 200)
 	cure := "Aggregate by fewer labels, or by those on which both sides match."
 	if errors.Is(failure, engine.ErrPipeline) {
-		cure = `To skip such lines, add | __error__="" as the last stage, after any unwrap.`
+		cure = `An alerting rule skips such lines, but shows an error. Add | __error__="" as the last stage, after any unwrap.`
 		syntax.Walk(expr, func(e syntax.Expr) {
 			if r, ok := e.(*syntax.RangeAggregation); ok {
 				reason = cmp.Or(a.lastError(r), reason)

@@ -234,6 +234,9 @@ func (a *auditor) checkStopped(lines *syntax.LogQuery, n need, last int64) strin
 	all := a.counts(lines, last-habitTime, a.interval.End)
 	with := a.counts(a.having(lines, n), last-habitTime, last)
 	habit := habitOf(with)
+	if habitOf(all).days > 0 { // Lines that pause each night have gone on, so it is no day off.
+		habit.days = 0
+	}
 	if !habit.isBrokenBy(silence) && !wasInEveryLine(all, with) {
 		return ""
 	}

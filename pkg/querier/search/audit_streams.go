@@ -21,14 +21,6 @@ import (
 
 // This file has the part of an audit that asks whether the streams of a rule exist, and whether they have stopped.
 
-const (
-	// Lines have stopped if they are missing for leastSilence, and for silenceFactor times their longest pause.
-	leastSilence  = int64(30 * time.Minute)
-	silenceFactor = 3
-	// The pauses are taken from the days before the last line. Eight days include a whole weekend and a weekly job.
-	habitTime = int64(8 * 24 * time.Hour)
-)
-
 var (
 	// troubleName and troubleValue match labels that may exist only while something is wrong.
 	troubleName = regexp.MustCompile(
@@ -123,6 +115,9 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 			return false
 		}
 	}
+	if !mayStop && a.warnOfLostLabel(matchers, usual) {
+		return false
+	}
 	if len(usual) < len(matchers) && !slices.ContainsFunc(usual, syntax.IsSelective) {
 		return hasStreams
 	}
@@ -139,13 +134,61 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 	if a.interval.End-last < leastSilence || mayStop {
 		return hasStreams
 	}
+	if a.warnOfStop(usual) {
+		return false
+	}
+	// The lines of a rare label have no habit, but those of the other labels may.
+	others := [][]*labels.Matcher{slices.DeleteFunc(slices.Clone(usual), func(m *labels.Matcher) bool { return !namesSource(m) })}
+	for i, m := range usual {
+		if !namesSource(m) {
+			others = append(others, slices.Delete(slices.Clone(usual), i, i+1))
+		}
+	}
+	for _, rest := range others {
+		if len(rest) < len(usual) && slices.ContainsFunc(rest, syntax.IsSelective) && a.warnOfStop(rest) {
+			return false
+		}
+	}
+	return hasStreams
+}
 
+// warnOfStop warns if the lines of some streams have broken their habit.
+func (a *auditor) warnOfStop(matchers []*labels.Matcher) bool {
+	lines := queryOf(matchers, nil)
+	last := a.lastLine(lines)
+	if last == 0 || a.interval.End-last < leastSilence {
+		return false
+	}
 	habit := habitOf(a.counts(lines, last-habitTime, last))
 	if !habit.isBrokenBy(a.interval.End - last) {
-		return hasStreams
+		return false
 	}
 	a.warn("%s has had no lines since %s. Before, it never paused for more than %s. %s",
-		selector, a.when(last), roughly(habit.pause), a.explainStop(usual, last))
+		truncate.Short(Selector(matchers)), a.when(last), roughly(habit.pause), a.explainStop(matchers, last))
+	return true
+}
+
+// warnOfLostLabel warns of a required label that all of the usual streams had, and that none of their later lines has.
+// A label that only trouble sets has had lines without it beside its own.
+func (a *auditor) warnOfLostLabel(matchers, usual []*labels.Matcher) bool {
+	for _, m := range matchers {
+		others := slices.DeleteFunc(slices.Clone(usual), func(o *labels.Matcher) bool { return o.Name == m.Name })
+		if m.Matches("") || !slices.ContainsFunc(others, syntax.IsSelective) {
+			continue
+		}
+		with := queryOf(append(slices.Clone(others), labels.MustNewMatcher(labels.MatchNotEqual, m.Name, "")), nil)
+		without := queryOf(append(others, labels.MustNewMatcher(labels.MatchEqual, m.Name, "")), nil)
+		last := a.lastLine(with)
+		if last == 0 || a.interval.End-last < leastSilence || a.lastLine(without)-last < leastSilence {
+			continue
+		}
+		before := a.counts(with, last-habitTime, last)
+		if habitOf(before).length >= 3*leastSilence && hasReplaced(a.counts(without, last-habitTime, a.interval.End), before) {
+			a.warn("%s cannot match new lines: all lines had the label %s until %s, and none has had it since. "+
+				"Check the shipper, or filter by a field.", truncate.Short(Selector(matchers)), m.Name, a.when(last))
+			return true
+		}
+	}
 	return false
 }
 
@@ -225,46 +268,24 @@ func (a *auditor) explainStop(matchers []*labels.Matcher, last int64) string {
 
 // counts returns the number of lines in each step of a time range that has any. The last step includes the end.
 func (a *auditor) counts(lines *syntax.LogQuery, start, end int64) []engine.Point {
-	if a.err != nil {
-		return nil
-	}
-	const step = int64(auditStep)
-	expr := engine.CountLines(lines, auditStep)
-	query := engine.Query{Text: expr.String(), Expr: expr, Start: start - start%step, End: end - end%step + step}
-	query.LeastLength = time.Duration(query.End - query.Start)
-	res, err := a.store.Query(a.ctx, engine.MetricRequest{Query: query, Step: auditStep})
-	a.err = cmp.Or(a.err, err)
-	querier.Warn(a.ctx, res.Warnings...)
-	if matrix, _ := res.Value.(engine.Matrix); len(matrix) > 0 {
-		return matrix[0].Points
+	for _, series := range a.countsBy(lines, start, end, auditStep) {
+		return series.Points
 	}
 	return nil
 }
 
-// habit describes how some lines used to arrive. Its times are nanoseconds.
-type habit struct {
-	// steps counts the steps with lines, of which first is the earliest.
-	steps int
-	first int64
-	// length is the time from the first step to the last, and pause the longest time between two steps.
-	length int64
-	pause  int64
-}
-
-func habitOf(counts []engine.Point) (h habit) {
-	for i, p := range counts {
-		h.steps++
-		h.first = counts[0].T * 1e6
-		h.length = p.T*1e6 - h.first
-		h.pause = max(h.pause, (p.T-counts[max(0, i-1)].T)*1e6)
+// countsBy is counts for each value of some labels.
+func (a *auditor) countsBy(lines *syntax.LogQuery, start, end int64, window time.Duration, by ...string) engine.Matrix {
+	if a.err != nil {
+		return nil
 	}
-	return h
-}
-
-// isBrokenBy reports whether a silence is far longer than any before. One run of a job or one incident is no habit:
-// the lines must have come for half as long as they have been missing, or for half a day.
-func (h habit) isBrokenBy(silence int64) bool {
-	const leastSteps = 3
-	isHabit := h.steps >= leastSteps && h.length >= min(max(silence/2, int64(90*time.Minute)), int64(12*time.Hour))
-	return isHabit && silence >= leastSilence && silence > silenceFactor*h.pause
+	step := int64(window)
+	expr := engine.CountLines(lines, window, by...)
+	query := engine.Query{Text: expr.String(), Expr: expr, Start: start - start%step, End: end - end%step + step}
+	query.LeastLength = time.Duration(query.End - query.Start)
+	res, err := a.store.Query(a.ctx, engine.MetricRequest{Query: query, Step: window})
+	a.err = cmp.Or(a.err, err)
+	querier.Warn(a.ctx, res.Warnings...)
+	matrix, _ := res.Value.(engine.Matrix)
+	return matrix
 }

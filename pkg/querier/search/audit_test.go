@@ -34,7 +34,7 @@ func released(t *testing.T, lim limits.Limits) *store {
 		pay := serviceStream("pay", "status", "active", "code", "200", "severity", "info", "k8s_tier", "eu-web")
 		s.source.Add(pay, entry)
 	}
-	s.addAt(ago(3*time.Hour+40*time.Second), "blip", "panic: boom")
+	s.addAt(ago(3*time.Hour+10*time.Second), "blip", "panic: boom")
 	s.source.Add(serviceStream("pay", "level", "error"), model.Entry{Timestamp: ago(9 * time.Hour), Line: "bad"})
 	for _, hours := range []time.Duration{63, 39, 15} {
 		s.addAt(ago(hours*time.Hour), "backup", "done")
@@ -57,7 +57,9 @@ func (s *store) audit(expr string) Audit {
 		name, rest, _ := strings.Cut(word, " ")
 		words[i+1] = labels.FromStrings(serviceName, name).String() + " " + rest
 	}
-	out, err := AuditRule(s.ctx, s.querier, strings.Join(words, ""), time.Unix(0, s.interval.End))
+	rule := alertOn(strings.Join(words, ""))
+	rule.Options.MaxSeries = func() int { return s.maxSeries }
+	out, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(s.t, err, expr)
 	return out
 }
@@ -147,7 +149,7 @@ func TestAuditReportsFacts(t *testing.T) {
 	require.Equal(t, []string{
 		`{service_name="shop"} selects 2 streams of shop.`,
 		`The last line is from 2026-03-14 08:50 UTC (10m ago).`,
-		`The highest value in the last day was 20, at 2026-03-13 13:00 UTC (20h ago). The threshold is > 1000.`,
+		`The highest value in the last day was 20, at 2026-03-13 13:04 UTC (20h ago). The threshold is > 1000.`,
 	}, got.Facts)
 }
 
@@ -179,7 +181,7 @@ func TestAuditWithShortLookback(t *testing.T) {
 	now := time.Unix(0, s.interval.End)
 	store := shortLookback{s.querier, now.Add(-12 * time.Hour).UnixNano()}
 
-	got, err := AuditRule(s.ctx, store, `sum(rate({service_name="weekly"} [5m])) > 0`, now)
+	got, err := AuditRule(s.ctx, store, alertOn(`sum(rate({service_name="weekly"} [5m])) > 0`), now)
 	require.NoError(t, err)
 	require.Empty(t, got.Warnings)
 	require.Equal(t, []string{
@@ -187,7 +189,7 @@ func TestAuditWithShortLookback(t *testing.T) {
 		`It had no value in the last 12h (max_query_lookback). The threshold is > 0.`,
 	}, got.Facts)
 
-	got, err = AuditRule(s.ctx, store, `sum(rate({service_name="shpo"} [5m])) > 0`, now)
+	got, err = AuditRule(s.ctx, store, alertOn(`sum(rate({service_name="shpo"} [5m])) > 0`), now)
 	require.NoError(t, err)
 	require.Regexp(t, `no stream in the last 12h.*"shop"`, got.Warnings)
 }

@@ -26,7 +26,7 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 			continue
 		}
 		before := queryOf(query.Matchers, nil, query.Stages[:i]...)
-		for _, c := range comparisonsIn(filter.Filter) {
+		for _, c := range filtersIn[*syntax.NumberFilter](filter.Filter) {
 			unreadable := failingAt(before, &syntax.LabelFilterStage{Filter: c})
 			sample := l.newest(unreadable, 1)
 			// The rest of the filter may decide without the comparison, and later stages may remove the lines.
@@ -55,14 +55,15 @@ func filtersErrors(stages []syntax.Stage) bool {
 	return false
 }
 
-func comparisonsIn(filter syntax.LabelFilter) []*syntax.NumberFilter {
+// filtersIn returns the conditions of one type that a label filter combines.
+func filtersIn[T syntax.LabelFilter](filter syntax.LabelFilter) []T {
 	switch f := filter.(type) {
-	case *syntax.NumberFilter:
-		return []*syntax.NumberFilter{f}
+	case T:
+		return []T{f}
 	case *syntax.AndFilter:
-		return slices.Concat(comparisonsIn(f.Left), comparisonsIn(f.Right))
+		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
 	case *syntax.OrFilter:
-		return slices.Concat(comparisonsIn(f.Left), comparisonsIn(f.Right))
+		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
 	}
 	return nil
 }

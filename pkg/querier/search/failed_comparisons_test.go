@@ -93,7 +93,7 @@ func TestFailedComparisonGetsANote(t *testing.T) {
 func TestFailedComparisonOfAnAlertGetsAWarning(t *testing.T) {
 	s := unreadableValues(t, inBucket)
 	audited := func(expr string) string {
-		audit, err := AuditRule(s.ctx, s.querier, expr, time.Unix(0, s.interval.End))
+		audit, err := AuditRule(s.ctx, s.querier, alertOn(expr), time.Unix(0, s.interval.End))
 		require.NoError(t, err, expr)
 		require.Empty(t, audit.Unchecked, expr)
 		return failuresIn(audit.Warnings)

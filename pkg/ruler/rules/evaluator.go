@@ -98,6 +98,8 @@ type ruleState struct {
 	id     ruleID
 	// warning says why the rule may not do what was meant.
 	warning string
+	// readings is made by the first evaluation that meets an unparsable line.
+	readings *readings
 
 	active    alerts
 	history   history
@@ -140,12 +142,15 @@ func (e *Evaluator) Interval() time.Duration { return e.interval }
 func (e *Evaluator) Group() Group { return e.group }
 
 // offset returns the query offset of the group.
-func (e *Evaluator) offset() time.Duration {
+func (e *Evaluator) offset() time.Duration { return e.opts.OffsetOf(&e.group) }
+
+// OffsetOf returns the query offset of a group.
+func (o *Options) OffsetOf(g *Group) time.Duration {
 	switch {
-	case e.group.QueryOffset != nil:
-		return time.Duration(*e.group.QueryOffset)
-	case e.opts.QueryOffset != nil:
-		return e.opts.QueryOffset()
+	case g.QueryOffset != nil:
+		return time.Duration(*g.QueryOffset)
+	case o.QueryOffset != nil:
+		return o.QueryOffset()
 	}
 	return 0
 }
@@ -265,7 +270,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	defer e.mu.Unlock()
 	err = result.applyGaps(st.active, found)
 	if st.skipping = ""; result.skipsLines {
-		st.skipping = result.expr.String()
+		st.skipping = st.readings.skipping
 	}
 	res.Changed = st.active.advance(found, &st.rule, ts) || res.Changed
 	undelivered, changed := st.active.trackDelivery(e.opts.DeliveredSince)

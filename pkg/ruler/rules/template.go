@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 	texttemplate "text/template"
 	"time"
 
@@ -16,6 +17,9 @@ import (
 
 // templateVariables is prepended to every template, as in Prometheus.
 const templateVariables = "{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}{{$externalURL := .ExternalURL}}{{$value := .Value}}"
+
+// IsTemplate reports whether the text of a label or an annotation has anything to expand.
+func IsTemplate(text string) bool { return strings.Contains(text, "{{") }
 
 // checkTemplate returns an error if text is not a valid template of an annotation.
 func checkTemplate(alert, text string) error {
@@ -68,6 +72,9 @@ func newExpander(alert string, s Sample, opts *Options, ts time.Time, query Quer
 
 // expand returns the expanded text. If that fails, it returns the error, and a text with its message.
 func (e *expander) expand(ctx context.Context, text string) (string, error) {
+	if !IsTemplate(text) { // Most labels are plain, and a replay expands them at each step.
+		return text, nil
+	}
 	expander := template.NewTemplateExpander(ctx, metered(e.name, templateVariables+text), e.name, e.data, e.now, e.query, e.external, nil)
 	expander.Funcs(new(templateMeter).funcs())
 	expander.Funcs(e.lineFuncs(ctx))

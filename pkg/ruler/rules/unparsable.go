@@ -36,20 +36,24 @@ func (st *ruleState) queryAlerts(
 		return samples, err
 	}
 	var cause error
-	if res.samples, cause = ask(st.rule.Expr); !errors.Is(cause, engine.ErrPipeline) {
+	if res.samples, cause = ask(st.rule.Expr); !errors.Is(cause, engine.ErrPipeline) || st.expr == nil {
 		return res, cause
 	}
 
-	skipping, counting, err := readingsOf(st.rule.Expr)
-	if err != nil || skipping.String() == st.query {
+	if st.readings == nil {
+		st.readings = readingsOf(st.rule.Expr)
+	}
+	skipping, counting := st.readings.skipping, st.readings.counting
+	if skipping == st.query {
 		return res, cause
 	}
-	if res.samples, err = ask(skipping.String()); err != nil {
+	var err error
+	if res.samples, err = ask(skipping); err != nil {
 		return res, cause // Its cure also spares the further queries.
 	}
 	isNew := func(s Sample) bool { return !alerting.has(s) }
-	if slices.ContainsFunc(res.samples, isNew) && counting.String() != skipping.String() {
-		counted, err := ask(counting.String())
+	if slices.ContainsFunc(res.samples, isNew) && counting != skipping {
+		counted, err := ask(counting)
 		if err != nil {
 			return res, cause
 		}
@@ -59,22 +63,31 @@ func (st *ruleState) queryAlerts(
 		}
 		res.samples = slices.DeleteFunc(res.samples, func(s Sample) bool { return isNew(s) && !confirmed.has(s) })
 	}
-	res.expr = skipping
+	res.expr = st.readings.expr
 	res.skipsLines = true
 	res.warn("lines that cannot be parsed were skipped: " + withoutValues(cause))
 	return res, nil
 }
 
-// readingsOf returns two versions of an expression: one skips the lines on which it fails, and one counts them.
-func readingsOf(text string) (skipping, counting syntax.Expr, err error) {
-	if skipping, err = syntax.Parse(text); err != nil {
-		return nil, nil, err
-	}
+// SkippingErrors returns the version of a valid expression that skips the lines on which it fails.
+func SkippingErrors(text string) syntax.Expr {
+	skipping, _ := syntax.Parse(text)
 	for _, r := range failingRanges(skipping) {
 		skipErrors(r)
 	}
+	return skipping
+}
 
-	counting, _ = syntax.Parse(text)
+// readings are two versions of an expression: one skips the lines on which it fails, and one counts them.
+type readings struct {
+	skipping, counting string
+	// expr is the version that skips them.
+	expr syntax.Expr
+}
+
+func readingsOf(text string) *readings {
+	skipping := SkippingErrors(text)
+	counting, _ := syntax.Parse(text)
 	syntax.Walk(counting, func(e syntax.Expr) {
 		// A long stack trace must neither dilute the share of errors, nor push a series out of a ranking.
 		if ratio, ok := e.(*syntax.BinaryExpr); ok && isRatio(ratio) && skipsAlike(ratio) {
@@ -89,7 +102,7 @@ func readingsOf(text string) (skipping, counting syntax.Expr, err error) {
 	for _, r := range failingRanges(counting) {
 		countErrors(r)
 	}
-	return skipping, counting, nil
+	return &readings{skipping: skipping.String(), counting: counting.String(), expr: skipping}
 }
 
 // skipErrors makes an aggregation skip the lines on which it fails.

@@ -14,6 +14,7 @@ import (
 	"logstore/internal/english"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier/search"
+	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
@@ -35,6 +36,20 @@ type AuditResult struct {
 
 	// lastError is why the ruler's last evaluation has failed.
 	lastError string
+	// settings is the group with only this rule, and without what the audit does not need.
+	settings rules.Group
+}
+
+func newAuditResult(file string, g rules.Group, r *rules.Rule) AuditResult {
+	g.Rules = []rules.Rule{{Alert: r.Alert, Record: r.Record, For: r.For, KeepFiringFor: r.KeepFiringFor, Labels: r.Labels}}
+	return AuditResult{
+		File:     file,
+		Group:    g.Name,
+		Rule:     r.Name(),
+		Expr:     r.Expr,
+		Exempt:   isExempt(r.Annotations, r.Labels),
+		settings: g,
+	}
 }
 
 // isExempt reports whether a rule has "audit: skip". A recording rule can only have it as a label.
@@ -49,9 +64,9 @@ func auditCommand() *cli.Command {
 		Args:    "[FILE...]",
 		Summary: "find the rules that cannot fire on the logs of a running store",
 		Help: "Checks the store's rules, or those in the given files, against the logs of the last week.\n" +
-			"It prints what each rule selects, when a line last matched, and how near the value came to\n" +
-			"the threshold. It warns if a selector or a field matches nothing or has stopped, if the rule\n" +
-			"has failed or can never fire, and if it compares in a guessed unit.\n" +
+			"It prints how often each rule would have fired in the last day, what it selects, and how near\n" +
+			"it came to its threshold. It warns if a selector, a field or a level matches nothing or has\n" +
+			"stopped, if the rule has failed or can never fire, and if it compares in a guessed unit.\n" +
 			"The annotation `audit: skip` exempts a rule.\n\n" +
 			"Exit code 3 means that a rule has a warning, 1 that a rule could not be checked.\n\n" + remoteHelp,
 		Flags: s.register,
@@ -105,11 +120,15 @@ func auditAll(ctx context.Context, io *cli.IO, c *client.Client, results []Audit
 		group.Go(func() (err error) {
 			defer progress.Add(1)
 			r := &results[i]
-			r.Audit = search.Audit{Facts: []string{}, Warnings: []string{}}
+			r.Audit = search.Audit{Firings: []rules.FiredAlert{}, Facts: []string{}, Warnings: []string{}}
 			if r.Exempt {
 				return nil
 			}
-			audit, err := c.Audit(ctx, r.Expr)
+			settings, err := rules.Marshal(r.settings)
+			if err != nil {
+				return err
+			}
+			audit, err := c.Audit(ctx, r.Expr, settings)
 			refused, ok := errors.AsType[*client.StatusError](err)
 			forAll := []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}
 			switch {
@@ -139,6 +158,9 @@ func (r *AuditResult) write(io *cli.IO) {
 		verdict = "not checked"
 		lines = append(lines, "could not be checked: "+r.Unchecked)
 	}
+	if r.Summary != "" {
+		lines = append(lines, r.Summary)
+	}
 	if len(r.Warnings) > 0 {
 		verdict = english.Plural(len(r.Warnings), "warning")
 	} else if r.Exempt {
@@ -162,14 +184,7 @@ func rulesInFiles(args []string) (results []AuditResult, err error) {
 		}
 		for _, g := range groups {
 			for i := range g.Rules {
-				r := &g.Rules[i]
-				results = append(results, AuditResult{
-					File:   file,
-					Group:  g.Name,
-					Rule:   r.Name(),
-					Expr:   r.Expr,
-					Exempt: isExempt(r.Annotations, r.Labels),
-				})
+				results = append(results, newAuditResult(file, g, &g.Rules[i]))
 			}
 		}
 	}
@@ -180,12 +195,8 @@ func rulesInFiles(args []string) (results []AuditResult, err error) {
 // from the ruler.
 func rulesInStore(ctx context.Context, c *client.Client) (results []AuditResult, err error) {
 	var answers struct {
-		Rules []struct {
-			Namespace string
-			Group     string
-			Rule      rules.Rule
-		}
-		Data struct{ Groups []rules.GroupStatus }
+		Rules []ruler.ListedRule
+		Data  struct{ Groups []rules.GroupStatus }
 	}
 	for _, request := range []client.Request{
 		{Method: http.MethodGet, Path: "/loki/api/v1/rules", Query: url.Values{"format": {"json"}}},
@@ -208,13 +219,8 @@ func rulesInStore(ctx context.Context, c *client.Client) (results []AuditResult,
 	}
 	for i := range answers.Rules {
 		r := &answers.Rules[i]
-		result := AuditResult{
-			File:   r.Namespace,
-			Group:  r.Group,
-			Rule:   r.Rule.Name(),
-			Expr:   r.Rule.Expr,
-			Exempt: isExempt(r.Rule.Annotations, r.Rule.Labels),
-		}
+		g := rules.Group{Name: r.Group, Interval: r.Interval, QueryOffset: r.QueryOffset, Limit: r.Limit, Labels: r.Labels}
+		result := newAuditResult(r.Namespace, g, &r.Rule)
 		if expr, err := syntax.Parse(r.Rule.Expr); err == nil {
 			result.lastError = lastErrors[[3]string{r.Namespace, r.Group, expr.String()}]
 		}

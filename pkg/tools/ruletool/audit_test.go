@@ -2,6 +2,7 @@ package ruletool
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -56,4 +57,22 @@ func TestCheckWarnsOfRuleThatNeverFires(t *testing.T) {
 	code, out, _ := runRules(t, "check", file)
 	require.Equal(t, cli.ExitOK, code)
 	require.Regexp(t, `warning: .*can never hold.*rule 1 "A"`, out)
+}
+
+func TestAuditOfStoredRulesSendsTheirSettings(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := `{"rules":[{"namespace":"ns","group":"g","interval":"5m","limit":3,"labels":{"team":"a"},
+			"query_offset":"30s","rule":{"alert":"A","expr":"vector(1)","for":"10m","keep_firing_for":"1h"}}]}`
+		if group := r.FormValue("group"); group != "" {
+			answer = fmt.Sprintf(`{"audit":{"facts":[%q],"summary":"It has fired.","warnings":["Mend it."]}}`, group)
+		}
+		_, _ = io.WriteString(w, answer)
+	}))
+	defer server.Close()
+
+	_, text, _ := runRules(t, "audit", "-addr", server.URL)
+	require.Regexp(t, `^A .*\n  warning: Mend it.\n  It has fired.\n`, text)
+	for _, want := range []string{"interval: 5m", "offset: 30s", "limit: 3", "team: a", "for: 10m", "firing_for: 1h"} {
+		require.Contains(t, text, want)
+	}
 }

@@ -1,0 +1,202 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"logstore/internal/english"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
+	"logstore/pkg/ruler/rules"
+)
+
+// This file has the part of an audit that evaluates the rule over the last day. Range queries supply the values, and
+// the ruler's own states decide when an alert fires.
+
+// maxFirings is the most firings that an audit lists.
+const maxFirings = 1000
+
+// replay evaluates a rule at each step from start to end. These are the times of its queries, without its offset.
+type replay struct {
+	*auditor
+	rule       AuditedRule
+	text       string
+	start, end time.Time
+	step       time.Duration
+	// results has the result of each query at all steps.
+	results map[string]replayed
+	// hasSamples is set if the rule has had a result at some step.
+	hasSamples bool
+}
+
+type replayed struct {
+	samples map[int64][]rules.Sample
+	failure error
+}
+
+func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr) *replay {
+	interval := cmp.Or(time.Duration(rule.Group.Interval), rule.Options.DefaultInterval)
+	least := max(time.Millisecond, replayedTime/querier.MaxPoints)
+	step := interval * (least/interval + 1)
+	if step != interval {
+		a.fact("A day has too many evaluations, so the rule was replayed every %s instead of every %s.", step, interval)
+	}
+	// A window that max_query_lookback hides in part would see too few lines, and so would a step in the future.
+	earliest := a.interval.End - int64(replayedTime)
+	for _, r := range rangesIn(expr) {
+		if !a.sees(auditedTime) {
+			earliest = max(earliest, a.interval.Start+int64(r.Range+r.Offset))
+		}
+	}
+	latest := a.interval.End - int64(rule.Options.OffsetOf(&rule.Group))
+	end := time.Unix(0, latest-latest%int64(step)).UTC()
+	return &replay{
+		auditor: a,
+		rule:    rule,
+		text:    rule.Group.Rules[0].Expr,
+		start:   end.Add(-max(0, end.Sub(time.Unix(0, earliest))).Truncate(step)),
+		end:     end,
+		step:    step,
+		results: map[string]replayed{},
+	}
+}
+
+// matrix runs a query at all steps.
+func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (_ engine.Matrix, failure error) {
+	query := engine.Query{Text: text, Expr: expr, Start: r.start.UnixNano(), End: r.end.UnixNano()}
+	value, failure := r.ask(ctx, engine.MetricRequest{Query: query, Step: r.step})
+	matrix, _ := value.(engine.Matrix)
+	return matrix, failure
+}
+
+// extreme returns the highest or the lowest point of an aggregation, or nil if it has no point.
+func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, failure error) {
+	expr := &syntax.VectorAggregation{Op: op, Expr: of}
+	matrix, failure := r.matrix(r.user, expr.String(), expr)
+	for _, series := range matrix {
+		for _, p := range series.Points {
+			// Of equal values, the latest is the most useful.
+			if !math.IsNaN(p.V) && (best == nil || p.V == best.V || (p.V < best.V) == (op == syntax.OpMin)) {
+				best = &p
+			}
+		}
+	}
+	return best, failure
+}
+
+func firstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
+	return chain(chain(expr, "unless")[0], "and")[0]
+}
+
+// run adds how near the rule came to its threshold, and when it would have fired.
+func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
+	day := r.period(replayedTime)
+	isAlert := r.rule.Group.Rules[0].Record == ""
+	head := firstCondition(expr)
+	mayHold := true
+	if value, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(expr) {
+		word, aggregate := "highest", syntax.OpMax
+		if op[0] == '<' || op == "==" {
+			word, aggregate = "lowest", syntax.OpMin
+		}
+		best, err := r.extreme(aggregate, value)
+		if isAlert && errors.Is(err, engine.ErrPipeline) {
+			failure = err
+			value, _, _ = comparisonOf(firstCondition(rules.SkippingErrors(r.text).(syntax.SampleExpr)))
+			best, err = r.extreme(aggregate, value)
+		}
+		if err != nil {
+			return false, err
+		}
+		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
+		if hasValues = best != nil; hasValues {
+			r.fact("The %s value in %s was %.6g, at %s. %s", word, day, best.V, r.when(best.T*1e6), condition)
+		} else {
+			r.fact("It had no value in %s. %s", day, condition)
+		}
+		// Without other conditions, a rule that stays clear of its threshold has no series. NaN passes only !=.
+		mayHold = head != expr || op == "!=" || hasValues && (op == "==" || holdsFor(best.V, op, limit))
+	}
+
+	var fired []rules.FiredAlert
+	var err error
+	switch {
+	case !mayHold:
+	case isAlert:
+		offset := r.rule.Options.OffsetOf(&r.rule.Group)
+		start, end := r.start.Add(offset), r.end.Add(offset)
+		fired, err = rules.Replay(r.user, r.rule.Group, r.rule.Options, start, end, r.step, r.query)
+		r.err = cmp.Or(r.err, r.user.Err())
+		err = cmp.Or(r.results[r.text].failure, err)
+	case !syntax.IsScalar(expr):
+		err = r.countSeries(expr)
+	}
+	if isAlert && r.err == nil && (err == nil || r.hasSamples || errors.Is(err, engine.ErrPipeline)) {
+		r.report(fired)
+	}
+	return r.hasSamples || hasValues && head == expr, cmp.Or(failure, err)
+}
+
+// query is the rules.QueryFunc of the replay.
+func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.Sample, error) {
+	result, ok := r.results[text]
+	if !ok {
+		expr, err := syntax.Parse(text)
+		if err != nil {
+			return nil, err
+		}
+		// A day has more series than any one evaluation. The queries of templates are the caller's own.
+		if rules.WantsAllSeries(ctx) {
+			ctx = querier.WithInternalQueries(ctx, "")
+		}
+		matrix, failure := r.matrix(ctx, text, expr)
+		result = replayed{samples: map[int64][]rules.Sample{}, failure: failure}
+		for _, series := range matrix {
+			for _, p := range series.Points {
+				result.samples[p.T] = append(result.samples[p.T], rules.Sample{Labels: series.Labels, Value: p.V})
+			}
+		}
+		r.results[text] = result
+		r.hasSamples = r.hasSamples || len(matrix) > 0
+	}
+	at := r.start.Add(min(ts.Sub(r.start), r.end.Sub(r.start)).Truncate(r.step))
+	return slices.Clone(result.samples[at.UnixMilli()]), result.failure
+}
+
+// report says how often the rule would have fired.
+func (r *replay) report(fired []rules.FiredAlert) {
+	day := r.period(replayedTime)
+	if time.Duration(r.rule.Group.Rules[0].For) > r.end.Sub(r.start) {
+		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
+		return
+	}
+	if len(fired) == 0 {
+		r.out.Summary = fmt.Sprintf("It would not have fired in %s.", day)
+		return
+	}
+	r.out.Summary = fmt.Sprintf("It would have fired %s in %s, last at %s.",
+		english.Plural(len(fired), "time"), day, r.when(fired[len(fired)-1].From.UnixNano()))
+	r.out.Firings = fired[max(0, len(fired)-maxFirings):]
+	if len(fired) > maxFirings {
+		r.fact("Only the last %d of %d firings are listed.", maxFirings, len(fired))
+	}
+}
+
+// countSeries adds the most series that a recording rule has had, and evaluates it at that time.
+func (r *replay) countSeries(expr syntax.SampleExpr) (failure error) {
+	day := r.period(replayedTime)
+	most, failure := r.extreme(syntax.OpCount, expr)
+	if r.hasSamples = most != nil; r.hasSamples {
+		r.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), day, r.when(most.T*1e6))
+		_, failure = r.evaluate(r.text, expr, most.T*1e6)
+	} else if failure == nil {
+		r.fact("Its result was empty throughout %s.", day)
+	}
+	return failure
+}

@@ -1,0 +1,163 @@
+package search
+
+import (
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net/url"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
+	"logstore/pkg/limits"
+	"logstore/pkg/ruler/rules"
+)
+
+func alertOn(expr string) AuditedRule {
+	return AuditedRule{
+		Group: rules.Group{Name: "g", Rules: []rules.Rule{{Alert: "A", Expr: expr}}},
+		Options: rules.Options{
+			ExternalURL:     &url.URL{},
+			DefaultInterval: time.Minute,
+			Logger:          slog.New(slog.DiscardHandler),
+		},
+	}
+}
+
+// notified runs a ruler over the last day, and returns the times in the notifications that it sends.
+func (s *store) notified(rule AuditedRule) (fired []string) {
+	e := rules.NewEvaluator(rule.Group, rule.Options)
+	now := time.Unix(0, s.interval.End).UTC()
+	offset := rule.Options.OffsetOf(&rule.Group)
+	ends := map[string]time.Time{}
+	for ts := now.Add(offset - replayedTime); !ts.After(now); ts = ts.Add(e.Interval()) {
+		e.Eval(s.ctx, ts, s.querier.QueryRule)
+		for _, a := range e.Due(ts) {
+			key := fmt.Sprint(a.FiredAt, a.Labels)
+			if ends[key] = a.ResolvedAt; a.State == rules.Firing {
+				ends[key] = ts
+			}
+		}
+	}
+	for key, end := range ends {
+		fired = append(fired, fmt.Sprint(key, end))
+	}
+	return fired
+}
+
+func TestReplayHasTheTimesOfARuler(t *testing.T) {
+	const shop = `{service_name="shop"} | json`
+	shapes := []string{
+		`sum by (user) (count_over_time(` + shop + ` | status>=500 [30m])) > 2`,
+		`sum(count_over_time(` + shop + ` | status>=500 [1h])) / sum(count_over_time(` + shop + ` [1h])) > 0.4`,
+		`2 < max_over_time(` + shop + ` | unwrap took [20m]) by (user)`,
+		`count(sum by (user) (count_over_time(` + shop + ` | user!="" [30m]))) != 4`,
+		`sum(count_over_time(` + shop + ` | user!="" [30m])) < 6`,
+		`absent_over_time(` + shop + ` | user="u1" [20m])`,
+		`sum by (user) (rate(` + shop + ` [2h])) unless sum by (user) (rate(` + shop + ` [20m]))`,
+	}
+	firings := 0
+	for seed := range testshort.Rounds(4 * len(shapes)) {
+		rng := rand.New(rand.NewPCG(uint64(seed), 2))
+		s := newStore(t, inBucket)
+		isDirty := rng.IntN(2) == 0
+		states := make([]int, 4)
+		for at := s.interval.End - int64(26*time.Hour); at < s.interval.End; at += int64(7 * time.Minute) {
+			for user := range states {
+				if rng.IntN(12) == 0 {
+					states[user] = rng.IntN(3)
+				}
+				if state := states[user]; state > 0 {
+					const line = `{"user":"u%d","status":%d,"took":%d}`
+					s.addAt(at+int64(user), "shop", fmt.Sprintf(line, user, 250*state, state*rng.IntN(3)))
+				}
+			}
+			if isDirty && rng.IntN(4) == 0 {
+				s.addAt(at+9, "shop", "panic: boom")
+			}
+		}
+		minutes := func(choices ...time.Duration) rules.Duration {
+			return rules.Duration(choices[rng.IntN(len(choices))] * time.Minute)
+		}
+		rule := alertOn(shapes[seed%len(shapes)])
+		rule.Group.Interval = minutes(10, 15)
+		rule.Group.QueryOffset = new(minutes(0, 3))
+		rule.Group.Limit = []int{0, 3}[rng.IntN(2)]
+		rule.Group.Rules[0].For = minutes(0, 25, 30)
+		rule.Group.Rules[0].KeepFiringFor = minutes(0, 40)
+		rule.Group.Rules[0].Labels = map[string]string{"team": "a", "big": "{{ gt $value 3.0 }}"}
+		maxSeries := []int{0, 2}[rng.IntN(2)]
+		rule.Options.MaxSeries = func() int { return maxSeries }
+
+		audit, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+		require.NoError(t, err)
+		require.Empty(t, audit.Unchecked)
+		var got []string
+		for _, f := range audit.Firings {
+			got = append(got, fmt.Sprint(fmt.Sprint(f.From, f.Labels), f.To))
+		}
+		want := s.notified(rule)
+		require.Equal(t, slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(got)), "seed %d", seed)
+		firings += len(got)
+	}
+	if !testing.Short() {
+		require.Greater(t, firings, 200)
+	}
+}
+
+func TestReplayOfManyFirings(t *testing.T) {
+	testshort.Skip(t)
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 10
+	s := newLimitedStore(t, inBucket, lim)
+	for i := range maxFirings + 100 {
+		s.addAt(s.interval.End-int64(i+1)*int64(time.Minute), "auth", fmt.Sprint("peer=", i))
+	}
+	got := s.audit(`sum by (peer) (count_over_time(@auth | logfmt [5m])) > 0`)
+	require.Empty(t, got.Warnings)
+	require.Contains(t, got.Summary, "fired 1,100 times in the last day")
+	require.Contains(t, got.Facts, "Only the last 1000 of 1100 firings are listed.")
+	require.Len(t, got.Firings, maxFirings)
+	require.Equal(t, "0", got.Firings[maxFirings-1].Labels.Get("peer"))
+}
+
+func TestReplaySettings(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 60 { // The burst lies across a multiple of five minutes.
+		s.addAt(s.interval.End-int64(31*time.Minute)+int64(i)*int64(2*time.Second)+1, "shop", "ERROR")
+	}
+	audit := func(change func(*rules.Group)) Audit {
+		rule := alertOn(`sum(count_over_time({service_name="shop"} [5m])) > 50`)
+		change(&rule.Group)
+		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+		require.NoError(t, err)
+		require.Empty(t, got.Warnings)
+		require.NotNil(t, got.Firings)
+		return got
+	}
+	got := audit(func(*rules.Group) {})
+	require.Regexp(t, "highest value in the last day was 60,", got.Facts)
+	require.Len(t, got.Firings, 1)
+
+	got = audit(func(g *rules.Group) { g.Interval = rules.Duration(5 * time.Minute) })
+	require.Regexp(t, "highest value in the last day was 30,", got.Facts)
+	require.Equal(t, "It would not have fired in the last day.", got.Summary)
+
+	got = audit(func(g *rules.Group) { g.Interval = rules.Duration(5 * time.Second) })
+	require.Regexp(t, "replayed every 10s instead of every 5s", got.Facts)
+	require.Len(t, got.Firings, 1)
+
+	got = audit(func(g *rules.Group) { g.Interval = rules.Duration(7 * 24 * time.Hour) })
+	require.Empty(t, got.Unchecked)
+
+	got = audit(func(g *rules.Group) { g.Rules[0].For = rules.Duration(25 * time.Hour) })
+	require.Contains(t, got.Summary, "cannot tell")
+
+	got = audit(func(g *rules.Group) { g.Rules[0].Record = "r" })
+	require.Regexp(t, "up to 1 series", got.Facts)
+	require.Empty(t, got.Summary)
+	require.Empty(t, got.Firings)
+}

@@ -1,0 +1,44 @@
+package rules
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestReplayOfTheFormsExamples has the examples that the alert form of the web page is tested with, too. Each has a
+// letter for each minute, an x if the condition holds, and the minutes in which the alert fires and ends.
+func TestReplayOfTheFormsExamples(t *testing.T) {
+	text, err := os.ReadFile("testdata/firings.json")
+	require.NoError(t, err)
+	var examples []struct {
+		Rule
+		Holds string
+		Fires []string
+	}
+	require.NoError(t, json.Unmarshal(text, &examples))
+	require.NotEmpty(t, examples)
+	for _, e := range examples {
+		minute := func(ts time.Time) int { return int(ts.Sub(epoch).Minutes()) }
+		query := func(_ context.Context, _ string, ts time.Time) ([]Sample, error) {
+			if e.Holds[minute(ts)] != 'x' {
+				return nil, nil
+			}
+			return []Sample{web(1)}, nil
+		}
+		end := epoch.Add(time.Duration(len(e.Holds)-1) * time.Minute)
+		opts := watch(t, Group{}, 0).e.opts
+		fired, err := Replay(t.Context(), Group{Rules: []Rule{e.Rule}}, opts, epoch, end, time.Minute, query)
+		require.NoError(t, err)
+		got := []string{}
+		for _, f := range fired {
+			got = append(got, fmt.Sprintf("%d-%d", minute(f.From), minute(f.To)))
+		}
+		require.Equal(t, e.Fires, got, e.Holds)
+	}
+}
