@@ -6,9 +6,11 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"logstore/pkg/auth"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler/rules"
@@ -63,7 +65,8 @@ func (a *API) auditedRule(r *http.Request, expr string) (search.AuditedRule, err
 		return search.AuditedRule{}, err
 	}
 	// Templates can take much time and memory, so only those who may store them can have them run.
-	if user := auth.From(r.Context()); user != nil && !user.MayIn(auth.Manage, ids) {
+	user, policy := auth.From(r.Context()), labelpolicy.From(r.Context())
+	if user != nil && !user.MayIn(auth.Manage, ids) || slices.ContainsFunc(ids, policy.Restricts) {
 		for _, set := range []map[string]string{group.Labels, group.Rules[0].Labels} {
 			maps.DeleteFunc(set, func(_, value string) bool { return rules.IsTemplate(value) })
 		}
