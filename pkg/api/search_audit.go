@@ -57,7 +57,7 @@ func (a *API) auditedRule(r *http.Request, expr string) (search.AuditedRule, err
 		return search.AuditedRule{}, badRequest("invalid parameter group: %v", err)
 	}
 	if len(group.Rules) != 1 {
-		return search.AuditedRule{}, badRequest("invalid parameter group: expected one rule, found %d", len(group.Rules))
+		return search.AuditedRule{}, badRequest("invalid parameter group: %d rules instead of one", len(group.Rules))
 	}
 	group.Rules[0].Expr = expr
 	ids, err := tenant.IDs(r.Context())

@@ -34,13 +34,15 @@ func TestAlertOfARemovedRuleIsResolvedAtOnce(t *testing.T) {
 		change func(*testing.T, *testCluster, *member)
 		want   rules.State
 	}{
-		"the group is deleted":               {remove, rules.Inactive},
-		"the rule is renamed":                {edit(func(r *rules.Rule) { r.Alert = "B" }), rules.Inactive},
-		"a label is changed":                 {edit(func(r *rules.Rule) { r.Labels["team"] = "bank" }), rules.Inactive},
-		"the query is changed":               {edit(func(r *rules.Rule) { r.Expr = "vector(2)" }), rules.Firing},
-		"the group is reassigned":            {func(_ *testing.T, c *testCluster, _ *member) { c.own("b") }, rules.Firing},
-		"the group is renamed":               {move(func(*rules.Group) {}), rules.Firing},
-		"the rule moves, with another query": {move(func(g *rules.Group) { g.Rules[0].Expr = "vector(2)" }), rules.Firing},
+		"the group is deleted":    {remove, rules.Inactive},
+		"the rule is renamed":     {edit(func(r *rules.Rule) { r.Alert = "B" }), rules.Inactive},
+		"a label is changed":      {edit(func(r *rules.Rule) { r.Labels["team"] = "bank" }), rules.Inactive},
+		"the query is changed":    {edit(func(r *rules.Rule) { r.Expr = "vector(2)" }), rules.Firing},
+		"the group is reassigned": {func(_ *testing.T, c *testCluster, _ *member) { c.own("b") }, rules.Firing},
+		"the group is renamed":    {move(func(*rules.Group) {}), rules.Firing},
+		"the rule moves, with another query": {move(func(g *rules.Group) {
+			g.Rules[0].Expr = "vector(2)"
+		}), rules.Firing},
 		"a label moves to the new group": {move(func(g *rules.Group) {
 			g.Labels, g.Rules[0].Labels = g.Rules[0].Labels, nil
 		}), rules.Firing},

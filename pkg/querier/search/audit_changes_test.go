@@ -41,7 +41,8 @@ func leveled(t *testing.T) *store {
 			} else {
 				s.source.Add(serviceStream(service+"-label", "level", level), entry)
 			}
-			s.addAt(entry.Timestamp, service, fmt.Sprintf(`{"level":%q,"result":"SUCCESS","msg":"error count 0"}`, level))
+			line := fmt.Sprintf(`{"level":%q,"result":"SUCCESS","msg":"error count 0"}`, level)
+			s.addAt(entry.Timestamp, service, line)
 		}
 	}
 	return s
@@ -114,7 +115,8 @@ func TestAuditOfARareLabel(t *testing.T) {
 		add(70*time.Hour, "crash")
 	}
 	for _, selector := range []string{
-		`{service_name="%s",kind="crash"}`, `{part="%s",kind="crash"}`, `{service_name="%s",kind="crash",cause="crash"}`,
+		`{service_name="%s",kind="crash"}`, `{part="%s",kind="crash"}`,
+		`{service_name="%s",kind="crash",cause="crash"}`,
 	} {
 		assert.Regexp(t, `="dead"} has had no lines since`, s.audit(fmt.Sprintf(selector, "dead")).Warnings, selector)
 		assert.Empty(t, s.audit(fmt.Sprintf(selector, "calm")).Warnings, selector)

@@ -84,7 +84,7 @@ func (h habit) isBrokenBy(silence int64) bool {
 	return isHabit && silence >= leastSilence && silence > h.longestSilence()
 }
 
-// hasReplaced reports whether some lines have begun where others ended, give or take a rollout, and have outlasted them.
+// hasReplaced reports whether some lines began where others ended, give or take a rollout, and have outlasted them.
 func hasReplaced(later, earlier []engine.Point) bool {
 	var end int64
 	for _, p := range earlier {

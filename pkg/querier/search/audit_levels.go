@@ -31,7 +31,7 @@ func levelOfValue(value string) logline.Level {
 		return logline.LevelOfLetter(value[0])
 	}
 	if i := slices.Index([]string{"10", "20", "30", "40", "50", "60"}, value); i >= 0 {
-		return []logline.Level{logline.Trace, logline.Debug, logline.Info, logline.Warn, logline.Error, logline.Fatal}[i]
+		value = []string{"trace", "debug", "info", "warn", "error", "fatal"}[i]
 	}
 	return logline.LevelOfName([]byte(value))
 }
@@ -115,7 +115,8 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 	for _, f := range levelFiltersOf(query) {
 		// The rule may have the other spelling in another filter.
 		accepts := func(value string) bool {
-			return slices.ContainsFunc(a.levels, func(o levelFilter) bool { return o.Name == f.Name && o.Matches(value) })
+			passes := func(other levelFilter) bool { return other.Name == f.Name && other.Matches(value) }
+			return slices.ContainsFunc(a.levels, passes)
 		}
 		// The lines since the last match are fewer, and mostly enough to show that nothing has changed.
 		var seen, want string

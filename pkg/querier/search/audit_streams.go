@@ -106,9 +106,10 @@ func describeStreams(streams []labels.Labels) string {
 // in which fields can be checked.
 func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop bool) bool {
 	usual := slices.DeleteFunc(slices.Clone(matchers), awaitsTrouble)
-	if !hasStreams && slices.ContainsFunc(usual, namesSource) {
+	sources := slices.DeleteFunc(slices.Clone(usual), func(m *labels.Matcher) bool { return !namesSource(m) })
+	if !hasStreams && len(sources) > 0 {
 		// Any other label may wait for its event, as event="crash" does.
-		usual = slices.DeleteFunc(usual, func(m *labels.Matcher) bool { return !namesSource(m) })
+		usual = sources
 	}
 	for _, m := range matchers {
 		if !slices.Contains(usual, m) && !m.Matches("") && a.warnOfLabel(usual, m) {
@@ -138,7 +139,7 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 		return false
 	}
 	// The lines of a rare label have no habit, but those of the other labels may.
-	others := [][]*labels.Matcher{slices.DeleteFunc(slices.Clone(usual), func(m *labels.Matcher) bool { return !namesSource(m) })}
+	others := [][]*labels.Matcher{sources}
 	for i, m := range usual {
 		if !namesSource(m) {
 			others = append(others, slices.Delete(slices.Clone(usual), i, i+1))
@@ -182,8 +183,8 @@ func (a *auditor) warnOfLostLabel(matchers, usual []*labels.Matcher) bool {
 		if last == 0 || a.interval.End-last < leastSilence || a.lastLine(without)-last < leastSilence {
 			continue
 		}
-		before := a.counts(with, last-habitTime, last)
-		if habitOf(before).length >= 3*leastSilence && hasReplaced(a.counts(without, last-habitTime, a.interval.End), before) {
+		before, after := a.counts(with, last-habitTime, last), a.counts(without, last-habitTime, a.interval.End)
+		if habitOf(before).length >= 3*leastSilence && hasReplaced(after, before) {
 			a.warn("%s cannot match new lines: all lines had the label %s until %s, and none has had it since. "+
 				"Check the shipper, or filter by a field.", truncate.Short(Selector(matchers)), m.Name, a.when(last))
 			return true

@@ -58,12 +58,12 @@ func filtersErrors(stages []syntax.Stage) bool {
 // filtersIn returns the conditions of one type that a label filter combines.
 func filtersIn[T syntax.LabelFilter](filter syntax.LabelFilter) []T {
 	switch f := filter.(type) {
-	case T:
-		return []T{f}
 	case *syntax.AndFilter:
 		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
 	case *syntax.OrFilter:
 		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
+	case T:
+		return []T{f}
 	}
 	return nil
 }

@@ -79,7 +79,8 @@ func newStore(t testing.TB, opts enginetest.Options) *store {
 
 func newLimitedStore(t testing.TB, opts enginetest.Options, lim limits.Limits, changes ...func(*querier.Deps)) *store {
 	start := time.Date(2026, 3, 14, 8, 0, 0, 0, time.UTC)
-	s := &store{t: t, ctx: tenant.Inject(context.Background(), "x"), source: enginetest.New(opts), maxSeries: lim.MaxQuerySeries}
+	s := &store{t: t, ctx: tenant.Inject(context.Background(), "x"), source: enginetest.New(opts)}
+	s.maxSeries = lim.MaxQuerySeries
 	s.interval = model.Interval{Start: start.UnixNano(), End: start.Add(time.Hour).UnixNano()}
 	overrides, err := limits.New(lim)
 	require.NoError(t, err)

@@ -38,7 +38,9 @@ func (e *Evaluator) Due(now time.Time) []DueAlert {
 // isActiveLocked reports whether any rule has the alert with a hash, pending or firing. No other rule may then resolve
 // it, because Alertmanager knows an alert only by its labels.
 func (e *Evaluator) isActiveLocked(h uint64) bool {
-	return slices.ContainsFunc(e.rules, func(st *ruleState) bool { return st.active[h] != nil && st.active[h].State != Inactive })
+	return slices.ContainsFunc(e.rules, func(st *ruleState) bool {
+		return st.active[h] != nil && st.active[h].State != Inactive
+	})
 }
 
 // ConfirmResolutions notes that the alerts which Due has returned so far have arrived. Snapshots then leave out the

@@ -76,7 +76,7 @@ func TestRestoreRemovesTheLineThatAnOlderReleaseHasQuoted(t *testing.T) {
 		"alerts":[{"labels":{"alertname":"A"},"annotations":{"incomplete":"TEXT"},"state":2,"value":"1",
 		"activeAt":"2023-11-14T22:12:20Z"}]}]}`
 	const text = `evaluated with an incomplete result: lines that cannot be parsed were skipped: pipeline error: ` +
-		`'SampleExtractionErr' for series: '{app=\"shop\", token=\"` + token + `\"}': invalid syntax. Use a label filter`
+		`'SampleExtractionErr' for series: '{app=\"shop\", token=\"` + token + `\"}': invalid syntax.`
 	var s Snapshot
 	require.NoError(t, json.Unmarshal([]byte(strings.ReplaceAll(older, "TEXT", text)), &s))
 	w := watch(t, Group{Name: "g", Rules: []Rule{{Alert: "A", Expr: "vector(1)"}}}, 0)

@@ -41,7 +41,8 @@ type AuditResult struct {
 }
 
 func newAuditResult(file string, g rules.Group, r *rules.Rule) AuditResult {
-	g.Rules = []rules.Rule{{Alert: r.Alert, Record: r.Record, For: r.For, KeepFiringFor: r.KeepFiringFor, Labels: r.Labels}}
+	bare := rules.Rule{Alert: r.Alert, Record: r.Record, For: r.For, KeepFiringFor: r.KeepFiringFor, Labels: r.Labels}
+	g.Rules = []rules.Rule{bare}
 	return AuditResult{
 		File:     file,
 		Group:    g.Name,
@@ -219,7 +220,8 @@ func rulesInStore(ctx context.Context, c *client.Client) (results []AuditResult,
 	}
 	for i := range answers.Rules {
 		r := &answers.Rules[i]
-		g := rules.Group{Name: r.Group, Interval: r.Interval, QueryOffset: r.QueryOffset, Limit: r.Limit, Labels: r.Labels}
+		g := rules.Group{Name: r.Group, Interval: r.Interval, Limit: r.Limit, Labels: r.Labels}
+		g.QueryOffset = r.QueryOffset
 		result := newAuditResult(r.Namespace, g, &r.Rule)
 		if expr, err := syntax.Parse(r.Rule.Expr); err == nil {
 			result.lastError = lastErrors[[3]string{r.Namespace, r.Group, expr.String()}]

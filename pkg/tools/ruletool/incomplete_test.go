@@ -34,7 +34,7 @@ tests:
 	}
 	code, out := run("alert")
 	require.Equal(t, cli.ExitOK, code, out)
-	require.Equal(t, 1, strings.Count(out, "lines that cannot be parsed were skipped: pipeline error: 'JSONParserErr'"), out)
+	require.Equal(t, 1, strings.Count(out, "were skipped: pipeline error: 'JSONParserErr'"), out)
 	require.Contains(t, out, "1 of 2 series were skipped")
 
 	code, out = run("record")
