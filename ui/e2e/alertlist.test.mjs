@@ -123,7 +123,7 @@ test('one click tells a rule that cannot fire from a quiet one', async () => {
   await state('Quiet').waitFor();
   await page.getByRole('button', { name: 'Check rules' }).click();
   await page.getByText('Did you mean service_name="payments"?').waitFor();
-  await page.getByText('selects 1 stream of payments').waitFor();
+  await page.getByText(/It would not have fired in the last day. .* selects 1 stream of payments/).waitFor();
   const states = await Promise.all(rules.map(({ alert }) => state(alert).textContent()));
   assert.deepEqual(states, ['warning', 'inactive', 'inactive']);
 });
