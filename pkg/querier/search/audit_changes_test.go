@@ -81,7 +81,6 @@ func TestAuditOfLevels(t *testing.T) {
 		want := choose(c.meant == "", "", fmt.Sprintf(`Did you mean level=%q`, c.meant))
 		check(fmt.Sprintf(`@%s | json | level=%q`, c.service, c.wanted), want)
 		check(fmt.Sprintf(`@%s | json | level=~"%s|none"`, c.service, c.wanted), want)
-		check(fmt.Sprintf("@%s |= `\"level\":\"%s\"`", c.service, c.wanted), want)
 		check(fmt.Sprintf(`{service_name="%s-label",level=%q}`, c.service, c.wanted), want)
 	}
 	for _, expr := range []string{
@@ -92,10 +91,22 @@ func TestAuditOfLevels(t *testing.T) {
 		`@loud | json | result="error"`,
 		`@loud | json | label_format level="{{lower .level}}" | level="fatal"`,
 		`@loud |= "fatal"`,
-		`@calm |= "ERROR"`,
+		`@mended |= "ERROR"`,
+		`@mixed |= "ERROR"`,
+		`@loud != "INFO" != "error"`,
+		`@loud |~ "(?i)error"`,
+		`@loud |= "error connecting"`,
+		`@changed |= "error"`,
+		`@trouble-label |= "FATAL"`,
+		`@lost |= "ERROR"`,
 		`{service_name="trouble-label",level="error"}`,
 	} {
 		check(expr, "")
+	}
+	for _, expr := range []string{
+		`@short |= "ERROR"`, `@short |~ "\\bERROR|exception"`, "@changed |= `\"level\":\"error\"`",
+	} {
+		check(expr, "misses the lines of that level")
 	}
 	check(`{service_name="lost-label",level="error"}`, "all lines had the label level until")
 }

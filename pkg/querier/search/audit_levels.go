@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -21,8 +22,10 @@ var (
 	levelField = regexp.MustCompile(`(?i)level|lvl|severity`)
 	// levelValue matches the words and numbers that may be levels.
 	levelValue = regexp.MustCompile(`[A-Za-z]{1,13}|[1-6]0`)
-	// levelPair matches the text of a line filter that is only a level field, such as "level":"error".
-	levelPair = regexp.MustCompile(`(?i)^\W*(\w*(?:level|lvl|severity))\W{1,4}(\w+)\W*$`)
+	// onlyLevel matches the text of a line filter that is only a word or a level field, such as "level":"error".
+	onlyLevel = regexp.MustCompile(`(?i)^(?:\(\?i\)|\\[bs]|\W)*(?:\w*(?:level|lvl|severity)\W+)?(\w+)(?:\\[bs]|\W)*$`)
+	// levelPair finds the value of a level field in a line.
+	levelPair = regexp.MustCompile(`(?i)(?:level|lvl|severity)\w*"?[=:][ "]*(\w+)`)
 )
 
 // levelOfValue returns the level that a name, a letter or a number of pino stands for.
@@ -36,13 +39,16 @@ func levelOfValue(value string) logline.Level {
 	return logline.LevelOfName([]byte(value))
 }
 
-// isSameLevel reports whether two values are spellings of one level. Below warnings, and for panics, a logger may use
-// several names of one level side by side.
+// hasOneName reports whether a value is a level that a logger has only one name for. Below warnings, and for panics, it
+// may use several side by side.
+func hasOneName(value string) bool {
+	level := levelOfValue(value)
+	return (level == logline.Warn || level.IsError()) && !strings.Contains(strings.ToLower(value), "panic")
+}
+
+// isSameLevel reports whether two values are spellings of one level.
 func isSameLevel(a, b string) bool {
-	level := levelOfValue(a)
-	hasOneName := level.Class() >= logline.Warn && level.Class() != logline.Unknown
-	return strings.EqualFold(a, b) ||
-		hasOneName && level == levelOfValue(b) && !strings.Contains(strings.ToLower(a+" "+b), "panic")
+	return strings.EqualFold(a, b) || hasOneName(a) && hasOneName(b) && levelOfValue(a) == levelOfValue(b)
 }
 
 // inStyleOf writes a level in the letter case of another, or as its number.
@@ -67,39 +73,28 @@ type levelFilter struct {
 	*labels.Matcher
 	// wanted has the levels that it names, as it spells them.
 	wanted []string
-	// lines are those that reach it. They have their level in label.
+	// lines are those that reach it.
 	lines *syntax.LogQuery
-	label string
 }
 
-// levelFiltersOf returns the matchers, label filters and line filters of a query that name a level, unless negated.
+// levelFiltersOf returns the matchers and label filters of a query that name a level, unless negated.
 func levelFiltersOf(query *syntax.LogQuery) (filters []levelFilter) {
-	add := func(m *labels.Matcher, lines *syntax.LogQuery, label string) {
+	add := func(m *labels.Matcher, lines *syntax.LogQuery) {
 		wanted := slices.DeleteFunc(levelValue.FindAllString(m.Value, -1), func(word string) bool {
 			isName := len(word) > 2 || levelField.MatchString(m.Name)
 			return !isName || levelOfValue(word) == logline.NoLevel || !m.Matches(word)
 		})
 		if len(wanted) > 0 && !m.Matches("") {
-			filters = append(filters, levelFilter{Matcher: m, wanted: wanted, lines: lines, label: label})
+			filters = append(filters, levelFilter{Matcher: m, wanted: wanted, lines: lines})
 		}
 	}
 	for i, m := range query.Matchers {
-		add(m, queryOf(slices.Delete(slices.Clone(query.Matchers), i, i+1), nil), m.Name)
+		add(m, queryOf(slices.Delete(slices.Clone(query.Matchers), i, i+1), nil))
 	}
 	for i, stage := range query.Stages {
-		before := queryOf(query.Matchers, nil, query.Stages[:i]...)
-		switch stage := stage.(type) {
-		case *syntax.LabelFilterStage:
+		if stage, ok := stage.(*syntax.LabelFilterStage); ok {
 			for _, f := range filtersIn[*syntax.StringFilter](stage.Filter) {
-				add(f.Matcher, before, f.Matcher.Name)
-			}
-		case *syntax.LineFilter:
-			for _, text := range stage.Alternatives {
-				if pair := levelPair.FindStringSubmatch(text.Text); pair != nil && stage.Op == syntax.LineContains {
-					const label = "__level"
-					cut := &syntax.RegexpParser{Pattern: pair[1] + `\W{1,4}(?P<` + label + `>\w+)`}
-					add(labels.MustNewMatcher(labels.MatchEqual, pair[1], pair[2]), withStages(before, cut), label)
-				}
+				add(f.Matcher, queryOf(query.Matchers, nil, query.Stages[:i]...))
 			}
 		}
 	}
@@ -119,15 +114,59 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 			return slices.ContainsFunc(a.levels, passes)
 		}
 		// The lines since the last match are fewer, and mostly enough to show that nothing has changed.
-		var seen, want string
+		var want string
 		for _, start := range slices.Compact([]int64{max(last, a.interval.Start), a.interval.Start}) {
-			if seen, want = f.respelt(a.levelsSince(&f, start), accepts); seen == "" {
+			if want = f.respelt(a.levelsSince(&f, start), accepts); want == "" {
 				break
 			}
 		}
-		if seen != "" {
-			a.warn("%s cannot match: the lines now write their levels as in %s=%q. Did you mean %[2]s=%[4]q?",
-				f.Matcher, f.Name, seen, want)
+		if want != "" {
+			a.warn("%s cannot match, because the lines now spell their levels otherwise. Did you mean %s=%q?",
+				f.Matcher, f.Name, want)
+			return true
+		}
+	}
+	for i, stage := range query.Stages {
+		f, ok := stage.(*syntax.LineFilter)
+		if ok && a.warnOfText(queryOf(query.Matchers, nil, query.Stages[:i]...), f) {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfText warns of a line filter for a level that misses all lines which now state that level.
+func (a *auditor) warnOfText(lines *syntax.LogQuery, f *syntax.LineFilter) bool {
+	negated, isPositive := map[syntax.LineFilterOp]syntax.LineFilterOp{
+		syntax.LineContains: syntax.LineNotContains,
+		syntax.LineMatches:  syntax.LineNotMatches,
+	}[f.Op]
+	var levels, terms []string
+	for _, alternative := range f.Alternatives {
+		for text := range strings.SplitSeq(alternative.Text, "|") {
+			if m := onlyLevel.FindStringSubmatch(text); len(m) > 1 && len(m[1]) > 2 && hasOneName(m[1]) {
+				levels = append(levels, levelOfValue(m[1]).String())
+				terms = append(terms, "level:"+levelOfValue(m[1]).Class().String())
+			}
+		}
+	}
+	if !isPositive || levels == nil {
+		return false
+	}
+	lines = a.within(lines).query(strings.Join(terms, " OR "))
+	missed := withStages(lines, &syntax.LineFilter{Op: negated, Alternatives: f.Alternatives})
+	for _, stream := range a.newest(missed, 1) {
+		// The store also guesses a level from the words of a message.
+		line := stream.Entries[0].Line
+		stated := logline.Parse([]byte(line)).Level
+		if pair := levelPair.FindStringSubmatch(line); pair != nil && stated == logline.NoLevel {
+			stated = levelOfValue(pair[1])
+		}
+		start, end := a.interval.Start, a.interval.End
+		if slices.Contains(levels, stated.String()) &&
+			hasReplaced(a.counts(missed, start, end), a.counts(withStages(lines, f), start, end)) {
+			a.warn("%s misses the lines of that level, which now spell it otherwise. One reads %q.",
+				truncate.Short(f.String()), truncate.Prefix(line, 80))
 			return true
 		}
 	}
@@ -136,33 +175,33 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 
 // levelsSince returns when the lines that reach a filter have had each level.
 func (a *auditor) levelsSince(f *levelFilter, start int64) map[string][]engine.Point {
-	lines := withStages(f.lines, labelIs(labels.MatchRegexp, f.label, levelValue.String()))
+	lines := withStages(f.lines, labelIs(labels.MatchRegexp, f.Name, levelValue.String()))
 	levels := map[string][]engine.Point{}
-	for _, series := range a.countsBy(lines, start, a.interval.End, time.Duration(leastSilence), f.label) {
-		if value := series.Labels.Get(f.label); levelOfValue(value) != logline.NoLevel {
+	for _, series := range a.countsBy(lines, start, a.interval.End, time.Duration(leastSilence), f.Name) {
+		if value := series.Labels.Get(f.Name); levelOfValue(value) != logline.NoLevel {
 			levels[value] = series.Points
 		}
 	}
 	return levels
 }
 
-// respelt returns a level of the lines which shows that the filter misses a level, and that level's new spelling.
-func (f *levelFilter) respelt(levels map[string][]engine.Point, accepts func(string) bool) (seen, want string) {
+// respelt returns the new spelling of a level that the filter misses, or "".
+func (f *levelFilter) respelt(levels map[string][]engine.Point, accepts func(string) bool) string {
 	for _, wanted := range f.wanted {
 		same := maps.Clone(levels)
 		maps.DeleteFunc(same, func(value string, _ []engine.Point) bool { return !isSameLevel(value, wanted) })
-		if seen = successor(same, func(value string) bool { return !accepts(value) }); seen != "" {
-			return seen, seen
+		if seen := successor(same, func(value string) bool { return !accepts(value) }); seen != "" {
+			return seen
 		}
 	}
 	// The style of all levels tells how one would be written that has not occurred.
 	isOtherStyle := func(value string) bool {
 		return !slices.ContainsFunc(f.wanted, func(wanted string) bool { return accepts(inStyleOf(value, wanted)) })
 	}
-	if seen = successor(levels, isOtherStyle); seen != "" && levelField.MatchString(f.Name) {
-		return seen, inStyleOf(seen, f.wanted[0])
+	if seen := successor(levels, isOtherStyle); seen != "" && levelField.MatchString(f.Name) {
+		return inStyleOf(seen, f.wanted[0])
 	}
-	return "", ""
+	return ""
 }
 
 // successor returns one of the new values, if these have replaced all other values. Values that occur side by side

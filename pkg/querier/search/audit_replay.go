@@ -19,8 +19,12 @@ import (
 // This file has the part of an audit that evaluates the rule over the last day. Range queries supply the values, and
 // the ruler's own states decide when an alert fires.
 
-// maxFirings is the most firings that an audit lists.
-const maxFirings = 1000
+const (
+	// maxFirings is the most firings that an audit lists.
+	maxFirings = 1000
+	// stepsAtOnce is the number of steps of one query.
+	stepsAtOnce = 361
+)
 
 // replay evaluates a rule at each step from start to end. These are the times of its queries, without its offset.
 type replay struct {
@@ -67,12 +71,25 @@ func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr) *replay {
 	}
 }
 
-// matrix runs a query at all steps.
-func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (_ engine.Matrix, failure error) {
-	query := engine.Query{Text: text, Expr: expr, Start: r.start.UnixNano(), End: r.end.UnixNano()}
-	value, failure := r.ask(ctx, engine.MetricRequest{Query: query, Step: r.step})
-	matrix, _ := value.(engine.Matrix)
-	return matrix, failure
+// matrix runs a query at all steps. A series may be in it several times.
+func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all engine.Matrix, failure error) {
+	// The memory of a query grows with its steps times its series, but each query reads a whole window again.
+	length := stepsAtOnce * min(r.step, replayedTime)
+	for _, agg := range rangesIn(expr) {
+		length = max(length, agg.Range)
+	}
+	length = max(r.step, length.Truncate(r.step))
+	for from := r.start; !from.After(r.end); from = from.Add(length) {
+		to := min(from.Add(length-r.step).UnixNano(), r.end.UnixNano())
+		query := engine.Query{Text: text, Expr: expr, Start: from.UnixNano(), End: to}
+		value, failure := r.ask(ctx, engine.MetricRequest{Query: query, Step: r.step})
+		if failure != nil {
+			return nil, failure
+		}
+		matrix, _ := value.(engine.Matrix)
+		all = append(all, matrix...)
+	}
+	return all, nil
 }
 
 // extreme returns the highest or the lowest point of an aggregation, or nil if it has no point.

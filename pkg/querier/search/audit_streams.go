@@ -174,7 +174,7 @@ func (a *auditor) warnOfStop(matchers []*labels.Matcher) bool {
 func (a *auditor) warnOfLostLabel(matchers, usual []*labels.Matcher) bool {
 	for _, m := range matchers {
 		others := slices.DeleteFunc(slices.Clone(usual), func(o *labels.Matcher) bool { return o.Name == m.Name })
-		if m.Matches("") || !slices.ContainsFunc(others, syntax.IsSelective) {
+		if m.Matches("") {
 			continue
 		}
 		with := queryOf(append(slices.Clone(others), labels.MustNewMatcher(labels.MatchNotEqual, m.Name, "")), nil)

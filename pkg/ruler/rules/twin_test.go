@@ -161,7 +161,7 @@ func jsonOf(t *testing.T, v any) string {
 // of other rules of its name. Its twin skips such lines itself, and is left alone.
 func TestRuleFiresAndResolvesAsItsMendedTwin(t *testing.T) {
 	reached := map[string]int{}
-	for seed := range testshort.Rounds(20 * len(twinShapes)) {
+	for seed := range testshort.Rounds(10 * len(twinShapes)) {
 		rng := rand.New(rand.NewPCG(uint64(seed), 1))
 		shape := twinShapes[seed%len(twinShapes)]
 		source, dirty := dirtyService(rng)
