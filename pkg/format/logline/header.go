@@ -15,6 +15,9 @@ type Header struct {
 	CallSite []byte
 	// Message is the rest of the line. It is the whole line if the line has no header.
 	Message []byte
+	// Shown is the message for a reader. A second time begins it, as in "00:07:13 elapsed", unless that time begins the
+	// header of a wrapped line: it then repeats the first time, or the line's level follows it.
+	Shown []byte
 	// Level is the level that the program wrote.
 	Level Level
 	// Priority is the level in syslog's <PRI>. It is often that of the transport, not of the single line.
@@ -25,6 +28,7 @@ type Header struct {
 func Parse(line []byte) Header {
 	p := parser{line: line[:min(len(line), maxHeader)]}
 	p.run()
+	timeBeginsMessage := p.timeBeginsMessage()
 	if level, _, ok := commonLevel(line); ok {
 		p.level = level
 	}
@@ -35,6 +39,10 @@ func Parse(line []byte) Header {
 	if p.end == 0 {
 		start = 0
 	}
+	shown := start
+	if timeBeginsMessage {
+		shown = skipBlanks(line, p.laterTime)
+	}
 	return Header{
 		Time:     p.time.in(line),
 		Host:     p.host.in(line),
@@ -44,6 +52,7 @@ func Parse(line []byte) Header {
 		Logger:   p.logger.in(line),
 		CallSite: p.callSite.in(line),
 		Message:  line[start:],
+		Shown:    line[shown:],
 		Level:    p.level,
 		Priority: p.priority,
 	}

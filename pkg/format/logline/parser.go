@@ -22,6 +22,9 @@ type parser struct {
 	pending     pending
 	// timeEnd is the index after the last timestamp.
 	timeEnd int
+	// laterTime is the end that the header had before a second time, and laterLevel the level that it had there.
+	laterTime  int
+	laterLevel Level
 
 	time     span
 	host     span
@@ -181,10 +184,28 @@ func (p *parser) commitTime(stamp *Stamp, from, to int) {
 		}
 		w.first = span{}
 	}
+	if !p.timeBeginsMessage() && p.addsTime(stamp) {
+		p.laterTime = p.end
+		p.laterLevel = p.level
+	}
 	p.epoch = stamp.Epoch
 	p.closed = false
 	p.time.fill(spanOf(from, to))
 	p.timeEnd = p.commit(to)
+}
+
+// timeBeginsMessage reports whether a second time was read, and no level after it has shown a wrapped header.
+func (p *parser) timeBeginsMessage() bool { return p.laterTime > 0 && p.laterLevel == p.level }
+
+// addsTime reports whether a timestamp follows the header's own time, and is no repetition of it by a wrapped line. The
+// hours are not compared, since the wrapper may have another zone.
+func (p *parser) addsTime(stamp *Stamp) bool {
+	var first Stamp
+	if p.levelOnly || first.Scan(p.line[p.time.from:p.time.to], OrderUnknown) == 0 {
+		return false
+	}
+	repeats := p.epoch && stamp.Dated() || first.Minute == stamp.Minute && first.Second == stamp.Second
+	return p.level != NoLevel || !repeats
 }
 
 func (p *parser) setLevel(level Level) {

@@ -35,6 +35,19 @@ func TestHeader(t *testing.T) {
 	f(day+" INFO paid", "paid", "INFO")
 	f(day+" ERROR lookup of trace_id="+trace+" failed", "lookup of trace_id="+trace+" failed", "")
 	f(`{"log":"x","msg":"`+day+` ERROR [main] failed"}`, "failed", "[main]")
+	for _, header := range []string{
+		day + " ", day + " ERROR ", "[" + day + "] [ERROR] ", "ERROR " + day + " ",
+		"2026-03-17T14:05:10.000010000Z " + day + " ERROR ", day + " ERROR trace_id=" + trace + " ",
+	} {
+		for _, message := range []string{
+			"00:07:13 elapsed", "2025-12-24 18:00:00 was the last backup", "[00:07:13] elapsed", "00:07:13",
+			"00:07:13 - 00:09:00 is missing",
+		} {
+			f(header+message, message, "")
+		}
+	}
+	f("Mar  7 14:05:09 web1 backup[7]: 00:07:13 elapsed", "00:07:13 elapsed", "web1 backup[7]")
+	f("2026-03-17T12:05:09.000010000Z "+day+" listening", "listening", "")
 	for _, line := range []string{"", "ERRORS are rare", "a - b", "[1,2] 3"} {
 		f(line, line, "")
 	}

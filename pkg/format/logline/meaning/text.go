@@ -54,7 +54,8 @@ var loggerWithID = regexp.MustCompile(`^[\w.$-]+ +\[[^\]\n]*\b(?i:(?:trace|span)
 
 // withoutHeader returns the message of a plain text. It begins behind the IDs, which all entries of a trace share.
 func withoutHeader(text string) string {
-	message := string(logline.Parse(bytesOf(text)).Message)
+	header := logline.Parse(bytesOf(text))
+	message := string(header.Shown)
 	rest := message
 	if end := len(loggerWithID.FindString(message)); len(message) < len(text) && end < len(message) {
 		rest = message[end:]
@@ -70,7 +71,10 @@ func withoutHeader(text string) string {
 	if rest == message {
 		return message
 	}
-	return string(logline.Parse(bytesOf(rest)).Message)
+	if behind := logline.Parse(bytesOf(rest)); header.Time == nil || behind.Time == nil {
+		return string(behind.Shown)
+	}
+	return rest
 }
 
 // ErrorText returns the error in one line, or "".
