@@ -14,8 +14,9 @@
 //  4. Report (findings.go, values.go, numbers.go, tail.go, volume.go, outage.go). A change that another row explains
 //     gets no row of its own. Each row has a query that finds its lines (query.go).
 //  5. Rank (score.go, blame.go). Each service gets a score, from the surprise of its rows and from the errors of other
-//     services that it explains. Events just before the first rows are listed with them (examples.go).
-//     The order is a hint, and names no cause. A limit cuts harmless rows before errors (limit.go).
+//     services that it explains. Events just before the first rows are listed with them (examples.go), unless they
+//     are routine (recurring.go). The order is a hint, and names no cause. A limit cuts harmless rows before errors
+//     (limit.go).
 //
 // A service without trouble may have the same trouble in both ranges, so earlier ranges are tried for it (earlier.go).
 package logdiff

@@ -112,17 +112,25 @@ type Event struct {
 	row *Row
 	// example is shared by the events that differ in numbers alone. It is nil for the value of a field.
 	example *example
+	// pattern is that of its line. It is nil for a value that several lines have.
+	pattern *pattern
 }
 
 // eventsOf returns the events of a service whose times are wanted.
 func (t *table) eventsOf(s *suspect, wanted func(at int64) bool) (out []Event) {
-	add := func(at int64, value, query string, row *Row, x *example) {
-		out = append(out, Event{s.name, value, strconv.FormatInt(at, 10), query, at, row, x})
+	add := func(at int64, value, query string, row *Row, x *example, p *pattern) {
+		out = append(out, Event{s.name, value, strconv.FormatInt(at, 10), query, at, row, x, p})
 	}
 	rows := map[*pattern]*Row{}
 	for _, r := range s.rows {
 		if rows[r.pattern] = r; r.notice && r.Kind == kindValue {
-			add(r.since, r.Name+"="+r.Value, r.LogQL, r, nil)
+			var only *pattern
+			for _, p := range s.patterns {
+				if r.Lines == 1 && len(p.lines) < 2*minLines && slices.Contains(p.lines, r.found[0]) {
+					only = p
+				}
+			}
+			add(r.since, r.Name+"="+r.Value, r.LogQL, r, nil, only)
 		}
 	}
 	for _, p := range s.patterns {
@@ -132,7 +140,7 @@ func (t *table) eventsOf(s *suspect, wanted func(at int64) bool) (out []Event) {
 				l := &t.lines[o.line]
 				rare := !p.common && l.weight == 1
 				if rare && wanted(l.at) && (notices.MatchString(o.message) || events.MatchString(o.message)) {
-					add(l.at, o.message, t.selected(s.service)+" |= "+strconv.Quote(o.message), rows[p], x)
+					add(l.at, o.message, t.selected(s.service)+" |= "+strconv.Quote(o.message), rows[p], x, p)
 				}
 			}
 		}
@@ -163,7 +171,7 @@ func (t *table) listEvents(suspects []*suspect) {
 			}
 			// Of several releases, or runs of a job, only the nearest is listed.
 			isAlike := func(nearer Event) bool { return e.example != nil && nearer.example == e.example }
-			if len(r.Events) < maxEvents && !slices.ContainsFunc(r.Events, isAlike) {
+			if len(r.Events) < maxEvents && !slices.ContainsFunc(r.Events, isAlike) && !t.isRoutine(&e) {
 				if r.Events = append(r.Events, e); e.row != nil {
 					e.row.listed = true
 				}

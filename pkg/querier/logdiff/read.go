@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"logstore/pkg/logql/engine"
 	sampler "logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -137,7 +138,9 @@ func compare(ctx context.Context, q *sampler.Source, req Request, report func(Pr
 		c.rows = t.allPatterns()
 		return c, nil
 	}
-	if err := t.findRecurring(ctx, q, plan.Sampled); err != nil {
+	t.search = func(query string, span TimeRange) engine.Streams { return searchLines(ctx, q, query, span) }
+	t.findRecurring(plan.Sampled)
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	c.rows = t.rows()

@@ -3,9 +3,11 @@ package logdiff
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"logstore/pkg/logql/engine"
 	sampler "logstore/pkg/logql/sample"
@@ -19,11 +21,17 @@ const (
 	maxSearched = 20
 	// maxUnsplit is the longest range that is searched in one run. Each split would wait for the bucket again.
 	maxUnsplit = 6 * time.Hour
+	// A line is routine if it also occurs in each of the routinePeriods periods before it. The period allows for a
+	// quarter-hourly job that is late. Fewer periods would make a routine of three releases in a row.
+	routinePeriod  = int64(16 * time.Minute)
+	routinePeriods = 3
+	// maxRoutineSearches limits the queries of one comparison. Further events are listed unchecked.
+	maxRoutineSearches = 50
 )
 
 // findRecurring marks the rare new patterns that also occurred in the hours before both time ranges, or in the lines of
 // the other time range that the sample missed. A line that comes now and then is no change.
-func (t *table) findRecurring(ctx context.Context, q *sampler.Source, sampled bool) error {
+func (t *table) findRecurring(sampled bool) {
 	var wrong bool
 	var filters, queries []string
 	for _, s := range t.order {
@@ -54,22 +62,22 @@ func (t *table) findRecurring(ctx context.Context, q *sampler.Source, sampled bo
 	}
 	for _, query := range queries {
 		for _, span := range spans {
-			p := engine.LogRequest{
-				Query:      engine.Query{Text: query, Start: span.Start, End: span.End},
-				Limit:      maxEarlier,
-				Categorize: true,
-			}
-			p.Unsplit = span.length() <= int64(maxUnsplit)
-			res, err := q.Query(ctx, p)
-			// Other errors are ignored: the earlier time may be beyond the tenant's limits.
-			if err != nil && ctx.Err() != nil {
-				return err
-			}
-			streams, _ := res.Value.(engine.Streams)
-			t.markRecurring(streams)
+			t.markRecurring(t.search(query, span))
 		}
 	}
-	return nil
+}
+
+// searchLines returns the lines of a query. It ignores errors: an earlier time may be beyond the tenant's limits.
+func searchLines(ctx context.Context, q *sampler.Source, query string, span TimeRange) engine.Streams {
+	p := engine.LogRequest{
+		Query:      engine.Query{Text: query, Start: span.Start, End: span.End},
+		Limit:      maxEarlier,
+		Categorize: true,
+	}
+	p.Unsplit = span.length() <= int64(maxUnsplit)
+	res, _ := q.Query(ctx, p)
+	streams, _ := res.Value.(engine.Streams)
+	return streams
 }
 
 // markRecurring marks the rare patterns that some earlier lines have.
@@ -84,4 +92,39 @@ func (t *table) markRecurring(streams engine.Streams) {
 			}
 		}
 	}
+}
+
+// isRoutine reports whether the line of an event recurs so often that it precedes almost any moment. The compared
+// ranges may be too short to show that, so it searches the time before the event.
+func (t *table) isRoutine(e *Event) bool {
+	if e.pattern == nil || t.routineSearches >= maxRoutineSearches {
+		return false
+	}
+	t.routineSearches++
+	query := t.selected(t.services[e.Service]) + " |> " + strconv.Quote(e.pattern.message.Words())
+	var entries []engine.LogEntry
+	for _, stream := range t.search(query, TimeRange{e.at - routinePeriods*routinePeriod, e.at + 1}) {
+		entries = append(entries, stream.Entries...)
+	}
+	own := slices.IndexFunc(entries, func(l engine.LogEntry) bool { return l.Timestamp == e.at })
+	if own < 0 {
+		return false
+	}
+	// Whole lines are compared, because jobs may share a message and differ in a field.
+	words := constantWords(entries[own].Line)
+	periods := map[int64]bool{}
+	for _, l := range entries {
+		if l.Timestamp < e.at && slices.Equal(words, constantWords(l.Line)) {
+			periods[(e.at-1-l.Timestamp)/routinePeriod] = true
+		}
+	}
+	return len(periods) == routinePeriods
+}
+
+// constantWords returns the words of a line that are neither numbers nor parts of IDs.
+func constantWords(line string) []string {
+	words := strings.FieldsFunc(line, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	return slices.DeleteFunc(words, func(word string) bool {
+		return strings.ContainsFunc(word, unicode.IsDigit) || strings.Trim(word, "abcdef") == ""
+	})
 }

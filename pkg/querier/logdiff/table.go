@@ -45,6 +45,9 @@ type table struct {
 	seconds [parts]float64
 	// present is the time at which the lines were read.
 	present time.Time
+	// search returns lines from any time range, and none if it fails. routineSearches counts the calls of isRoutine.
+	search          func(query string, span TimeRange) engine.Streams
+	routineSearches int
 }
 
 // line is a line that was read.
