@@ -13,13 +13,21 @@ var widerNames = map[string]string{
 		"duration is only inferred from another field's name or from a phrase",
 	"route": `"route" matches a field named route; in lines without that field, it matches the route or path of a ` +
 		"request to any host",
+	"status": `"status" ` + inAccessLogs,
+	"method": `"method" ` + inAccessLogs,
+	"path":   `"path" ` + inAccessLogs,
+	"client": `"client" ` + inAccessLogs,
 }
+
+const inAccessLogs = "also matches that part of a request in an access log, including those of Squid and ASP.NET Core"
 
 // caution returns the warning for a drop rule that searches one of widerNames, and "" for any other rule.
 func (r *rule) caution() string {
 	var meanings []string
 	for _, t := range r.terms {
-		if meaning, ok := widerNames[t.Key]; ok && !slices.Contains(meanings, meaning) {
+		// The paths of Squid and ASP.NET Core are whole URLs, so a rule for /healthz matches none of them.
+		isLocalPath := t.Key == "path" && len(t.Tests) == 1 && strings.HasPrefix(t.Tests[0].Text, "/")
+		if meaning, ok := widerNames[t.Key]; ok && !isLocalPath && !slices.Contains(meanings, meaning) {
 			meanings = append(meanings, meaning)
 		}
 	}

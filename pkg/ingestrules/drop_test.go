@@ -82,3 +82,17 @@ func TestOneCautionForEachDropRule(t *testing.T) {
 	require.Equal(t, []string{`in drop rule "noise", ` + widerNames["duration"] + "; " + widerNames["route"]}, cautions)
 	require.Empty(t, searching(t, Rule{Action: Drop}, "duration_ms<5 route").Cautions)
 }
+
+func TestDropRulesThatMatchSquidHaveACaution(t *testing.T) {
+	const line = "1799060919.808 14 192.0.2.5 TCP_MISS/200 18256 GET http://shop.example/a.png - HIER_NONE/- image/png"
+	for _, search := range []string{"status:200", "status<400", "method:GET", "path:*.png", "client:192.0.2.5"} {
+		set := searching(t, Rule{Action: Drop}, search)
+		assert.Empty(t, stored(set, line), search)
+		assert.Len(t, set.Cautions, 1, search)
+	}
+	for _, search := range []string{"path:/a.png", "path:/*", "status_code:200"} {
+		set := searching(t, Rule{Action: Drop}, search)
+		assert.Equal(t, line, stored(set, line), search)
+		assert.Empty(t, set.Cautions, search)
+	}
+}

@@ -78,7 +78,7 @@ func (l *Loader) apply(text []byte) error {
 			"warning", warning)
 	}
 	for _, caution := range set.Cautions {
-		l.log.Warn("ingest rule filters on duration or route, which can also match fields with other names, "+
+		l.log.Warn("ingest rule filters on a name that can match more than one field, "+
 			"so it may drop more lines than intended; check its match expression", "warning", caution)
 	}
 	return nil

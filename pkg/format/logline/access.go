@@ -24,6 +24,7 @@ func parseAccess(line []byte, last Part) (a Request, ok bool) {
 		return a, false
 	}
 	a.Method = line[start:end]
+	status, isKnown := squidStatus(line[:start], line[end:])
 	i := targetAfter(line, end)
 	end = i
 	for end < len(line) && line[end] > ' ' && line[end] != '"' {
@@ -41,7 +42,15 @@ func parseAccess(line []byte, last Part) (a Request, ok bool) {
 		end++
 	}
 
+	if !isKnown {
+		status, isKnown = aspNetStatus(line[:start], line[end:])
+	}
 	switch {
+	case isKnown && status == 0:
+		return Request{}, false
+	case isKnown:
+		a.Status = status
+		a.readDuration(line, end, false)
 	case a.readAfter(line[end:], quoted, last), a.readBefore(line[:start]):
 	case a.readNearby(line[:start], line[end:]):
 		a.readDuration(line, end, false)
@@ -87,6 +96,9 @@ func findRequest(b []byte) (start, end int) {
 		}
 		target := targetAfter(b, end)
 		if isTarget(b[target:]) || at(b, target) == '*' || hasPrefixAt(b, wordEnd(b, target), " HTTP/") {
+			return start, end
+		}
+		if _, ok := squidStatus(b[:start], b[end:]); ok { // The target of a tunnel is a host.
 			return start, end
 		}
 	}

@@ -142,3 +142,41 @@ func addressIn(field []byte) []byte {
 	}
 	return field
 }
+
+// squidStatus reads Squid's native format, given the text before and after a method, and reports whether the line has
+// that format. The status is 0 if no response was sent.
+//
+//	... TCP_MISS/200 503 GET http://shop.example/cart - HIER_DIRECT/192.0.2.9 text/html
+func squidStatus(before, after []byte) (status int, ok bool) {
+	result := bytes.TrimRight(bytes.TrimSuffix(before, []byte{' '}), "0123456789")
+	slash := len(result) - len("/200 ")
+	if at(result, slash) != '/' || !isUpper(at(result, slash-1)) || digitsAt(result, slash+1) != len("200") {
+		return 0, false
+	}
+	urlEnd := wordEnd(after, skipBlanks(after, 0))
+	hierarchy, _ := nextField(after, wordEnd(after, skipBlanks(after, urlEnd)))
+	return statusOf(result[slash+1 : len(result)-1]), isUpper(at(hierarchy, 0)) && bytes.IndexByte(hierarchy, '/') > 0
+}
+
+// aspNetStatus reads the format of ASP.NET Core 5 to 7, given the text before the method and after the URL, and reports
+// whether the line has that format. The status is 0 for a request that is only starting.
+//
+//	Request finished HTTP/1.1 POST http://shop.example/cart application/json 503 - 200 17 text/plain 13.2ms
+func aspNetStatus(before, after []byte) (status int, ok bool) {
+	before = bytes.TrimRight(before, " .0123456789")
+	if !bytes.HasSuffix(before, []byte("Request finished HTTP/")) {
+		return 0, bytes.HasSuffix(before, []byte("Request starting HTTP/"))
+	}
+	size, i := nextField(after, 0)
+	dash, i := nextField(after, i)
+	for range statusReach { // A path may have blanks.
+		field, next := nextField(after, i)
+		if (isNumber(size) || string(size) == "-") && string(dash) == "-" && statusOf(field) != 0 {
+			return statusOf(field), true
+		}
+		size = dash
+		dash = field
+		i = next
+	}
+	return 0, false
+}

@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"strings"
+
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
@@ -13,12 +15,13 @@ type outline string
 
 // outlineVersion names the rules of package logline by which outlines were made. Change it whenever a line gets another
 // outline or other fields.
-const outlineVersion = "3"
+const outlineVersion = "4"
 
-// unmarkedVersions do not mark all irregular lines, and lack most requests in the pairs of such lines: version 2 knows
-// no full-width punctuation, and version 1 marks no line. Their outlines are used all the same: without them, each
-// count of errors would read all lines that were stored with them.
-var unmarkedVersions = []string{"2", "1"}
+// olderVersions have wrong statuses for misreadLines. The versions before 3 also do not mark all irregular lines, and
+// lack most requests in the pairs of such lines: version 2 knows no full-width punctuation, and version 1 marks no
+// line. Their outlines are used all the same: without them, each count of errors would read all lines that were stored
+// with them.
+var olderVersions = []string{"3", "2", "1"}
 
 // smallLetter is the bit in which the letter of a regular line differs from that of an irregular one.
 const smallLetter = 'a' - 'A'
@@ -83,20 +86,24 @@ type blockOutline struct {
 	// irregular is set if some line may be irregular, and regularLogfmt if some line of logfmt is known not to be.
 	irregular     bool
 	regularLogfmt bool
-	// requests is set if some line has a request, and others if some has none.
+	// requests is set if some line may have a request, and others if some may have none.
 	requests bool
 	others   bool
+	// stale is set if the statuses in the column may be wrong. The formats are right all the same.
+	stale bool
 }
 
 func outlineOf(b *skipindex.Block) (out blockOutline) {
 	var c column.Column
 	encoded := b.Outlines(outlineVersion)
 	marked := encoded != nil
-	for i := 0; encoded == nil && i < len(unmarkedVersions); i++ {
-		encoded = b.Outlines(unmarkedVersions[i])
+	for i := 0; encoded == nil && i < len(olderVersions); i++ {
+		encoded = b.Outlines(olderVersions[i])
+		marked = i == 0
+		out.stale = encoded != nil && b.MayContain(misreadLines)
 	}
 	if !c.DecodeValues(encoded) {
-		return out
+		return blockOutline{}
 	}
 
 	out.column = encoded
@@ -108,8 +115,8 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 		regular := o.is(logline.JSON) || (marked && o.isRegular())
 		out.irregular = out.irregular || !regular
 		out.regularLogfmt = out.regularLogfmt || (regular && o.is(logline.Logfmt))
-		out.requests = out.requests || o.status() != ""
-		out.others = out.others || o.status() == ""
+		out.requests = out.requests || out.stale || o.status() != ""
+		out.others = out.others || out.stale || o.status() == ""
 	}
 	return out
 }
@@ -119,3 +126,22 @@ func mayJoinValues(b *skipindex.Block) bool {
 	o := outlineOf(b)
 	return o.column == nil || o.irregular
 }
+
+// misreadLines holds for each block with a line whose status is wrong in outlines up to version 3. Such a line is a
+// request of ASP.NET Core, or has one of Squid's hierarchy codes. TCP_MISS stands for the codes with a prefix.
+var misreadLines = func() []skipindex.Predicate {
+	const squid = `HIER_NONE HIER_DIRECT NONE DIRECT ORIGINAL_DST PINNED CARP STANDBY_POOL SOURCE_FASTEST TCP_MISS
+		PARENT_HIT SIBLING_HIT CD_PARENT_HIT CD_SIBLING_HIT DEFAULT_PARENT SINGLE_PARENT FIRSTUP_PARENT ANY_OLD_PARENT
+		FIRST_PARENT_MISS CLOSEST_PARENT_MISS CLOSEST_PARENT CLOSEST_DIRECT NO_DIRECT_FAIL ROUNDROBIN_PARENT
+		USERHASH_PARENT SOURCEHASH_PARENT`
+	either := skipindex.Predicate{
+		skipindex.Text("Request starting HTTP/", false),
+		skipindex.Text("Request finished HTTP/", false),
+	}
+	for code := range strings.FieldsSeq(squid) {
+		either = append(either, skipindex.Text(" "+code+"/", false))
+	}
+	return []skipindex.Predicate{either}
+}()
+
+func isStale(b skipindex.Block) bool { return b.Outlines(outlineVersion) == nil && outlineOf(&b).stale }

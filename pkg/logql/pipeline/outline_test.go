@@ -5,11 +5,13 @@ import (
 	"os"
 	"testing"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
+	"logstore/pkg/logql/syntax"
 )
 
 // storedOutlines returns lines and their column, as skip indexes of a version store it.
@@ -62,5 +64,40 @@ func TestUnmarkedOutlines(t *testing.T) {
 			require.False(t, ok)
 			require.True(t, mayJoinValues(block))
 		})
+	}
+}
+
+func TestOlderOutlinesOfMisreadLines(t *testing.T) {
+	expr, err := syntax.ParseLog(`{app="a"} | __search__=~"? status:502"`)
+	require.NoError(t, err)
+	filter, err := NewBlockFilter(expr.Stages)
+	require.NoError(t, err)
+	stream := labels.FromStrings("app", "a")
+
+	for _, version := range olderVersions {
+		for line, stored := range map[string]string{
+			"1.1 4 ::1 TCP_MISS/502 18265 GET http://a/b - HIER_DIRECT/::1 -":                "t",
+			"1.1 4 ::1 TCP_REFRESH_FAIL_ERR/502 404 GET http://a/b - FIRSTUP_PARENT/p -":     "t404",
+			"Request finished HTTP/2 POST http://a/b - 301 - 502 - - 2ms":                    "t301",
+			`{"log":"Request finished HTTP/2 POST http://a/b text/plain 301 - 502 - - 2ms"}`: "j301",
+		} {
+			block := blockWithOutlines(batchOfLines(line), version, column.AppendConstant(nil, stored, 1))
+			require.True(t, filter.MayMatch(nil, stream, block), line)
+			require.True(t, filter.columns.KeyParts([]skipindex.Block{*block}).Has(skipindex.Wanted(misreadLines)))
+		}
+
+		// Other blocks are still ruled out by their outlines.
+		block := blockWithOutlines(batchOfLines("GET /a 200 502"), version, column.AppendConstant(nil, "t200", 1))
+		require.False(t, filter.MayMatch(nil, stream, block))
+		require.Zero(t, filter.columns.KeyParts([]skipindex.Block{*block}))
+	}
+}
+
+func TestOutlinesOfVersion3MarkIrregularLines(t *testing.T) {
+	for _, line := range []string{"user=ann took=5", "code=TCP_MISS took=5"} {
+		block := blockWithOutlines(batchOfLines(line), "3", column.AppendConstant(nil, "l", 1))
+		_, ok := storedAnswer(block, question{valueOfKey, "took"})
+		require.True(t, ok, line)
+		require.False(t, mayJoinValues(block), line)
 	}
 }

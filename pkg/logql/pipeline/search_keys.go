@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"slices"
+
 	"logstore/internal/shortcut"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
@@ -55,13 +57,17 @@ func (a *answer) lacksKey(b *skipindex.Block) bool {
 	return true
 }
 
-// KeyParts returns the zones of the Bloom filters that may show a column to be empty in one of some blocks, and the
-// fields that may show the unit of durations. The blocks must have the parts of the columns.
+// KeyParts returns the zones of the Bloom filters that may show a column to be empty in one of some blocks or its older
+// outlines to be right, and the fields that may show the unit of durations. The blocks must have the parts of the
+// columns.
 func (c *Columnar) KeyParts(blocks []skipindex.Block) (parts skipindex.Parts) {
 	for i := range c.Columns {
 		a := c.Columns[i].answer
 		for k := 0; a != nil && a.readsUnit && k < len(blocks); k++ {
 			parts |= unitParts(&blocks[k])
+		}
+		if a != nil && (a.kind == outlineOfLine || a.kind == partOfRequest) && slices.ContainsFunc(blocks, isStale) {
+			parts |= skipindex.Wanted(misreadLines)
 		}
 		for k := 0; a != nil && k < len(blocks); k++ {
 			if a.asksFilter(&blocks[k]) {
