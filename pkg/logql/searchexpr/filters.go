@@ -12,7 +12,7 @@ const MaxFilters = 16
 // Filter stands between the terms of a search and its pipes. It is a run of LogQL stages, which package syntax parses,
 // or a where that filters lines.
 type Filter struct {
-	// Span includes the first bar.
+	// Span includes the first bar. Terms that directly follow a filter of LogQL have none.
 	Span
 	// Where must all match. It is nil for stages.
 	Where []*Node
@@ -34,8 +34,9 @@ func beginsStage(text string) bool {
 }
 
 // selection reads what follows the LogQL of a search, if it has any. There a pipe needs no space after its bar.
-func (p *parser) selection(afterLogQL, inner bool) (nodes []*Node, filters []Filter, _ Pipes) {
-	if !afterLogQL || !BeginsWithPipe(p.rest()) {
+func (p *parser) selection(logQL string, inner bool) (nodes []*Node, filters []Filter, _ Pipes) {
+	hasStages := strings.TrimSpace(logQL[len(LeadingSelector.FindString(logQL)):]) != ""
+	if logQL == "" || !hasStages && !BeginsWithPipe(p.rest()) {
 		nodes = p.sequence(true)
 	}
 	for {
@@ -47,7 +48,7 @@ func (p *parser) selection(afterLogQL, inner bool) (nodes []*Node, filters []Fil
 			stages, after := cutStages(rest)
 			filter.Span = Span{from, from + len(stages)}
 			p.pos = len(p.Text) - len(after)
-		case wherePipe.MatchString(rest):
+		case wherePipe.MatchString(rest), BeginsWithTerm(rest):
 			p.pos += len(wherePipe.FindString(rest))
 			filter.Where = p.where()
 			filter.Span = p.since(from)

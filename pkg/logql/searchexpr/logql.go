@@ -44,7 +44,8 @@ func BeginsWithPipe(text string) bool {
 }
 
 // CutLogQL returns the selector or the log query that a text begins with, if any, and the rest. A log query ends at the
-// first pipe, or at a parenthesis that it has not opened. The comments after it are in neither result.
+// first pipe, at a term after a filter, or at a parenthesis that it has not opened. The comments after it are in
+// neither result.
 func CutLogQL(text string) (logQL, rest string) {
 	selector := LeadingSelector.FindString(text)
 	after := text[len(selector):]
@@ -52,7 +53,7 @@ func CutLogQL(text string) (logQL, rest string) {
 	if termsFollow || (selector == "" && !logQLStart.MatchString(text)) {
 		return selector, after
 	}
-	if logQL, rest = cutStages(text); rest == "" && selector == "" {
+	if logQL, rest = cutStages(text); selector == "" && (rest == "" || BeginsWithTerm(rest)) {
 		return "", text // Without pipes, this is a search for text that only looks like LogQL.
 	}
 	return logQL, rest
@@ -60,17 +61,21 @@ func CutLogQL(text string) (logQL, rest string) {
 
 // cutStages returns the LogQL that a text begins with, and the rest, as CutLogQL describes them.
 func cutStages(text string) (logQL, rest string) {
-	for end, open := 0, 0; ; {
+	for end, open, filterEnd := 0, 0, -1; ; {
 		rest = text[end+len(logQLSpace.FindString(text[end:])):]
 		next := logQLToken.FindString(rest)
+		from := len(text) - len(rest)
+		termFollows := end == filterEnd && from > end && BeginsWithTerm(rest)
 		switch {
-		case next == "", open == 0 && (next == ")" || BeginsWithPipe(rest)):
+		case next == "", open == 0 && (next == ")" || termFollows || BeginsWithPipe(rest)):
 			return text[:end], rest
+		case (next == "|" || next == "!") && from >= filterEnd:
+			filterEnd = from + len(wholeFilter.FindString(rest))
 		case next == "(":
 			open++
 		case next == ")":
 			open--
 		}
-		end = len(text) - len(rest) + len(next)
+		end = from + len(next)
 	}
 }

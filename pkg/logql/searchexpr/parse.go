@@ -75,7 +75,7 @@ func ParsePiped(text string, offset int) (*Search, *Error) {
 	}
 
 	p := &parser{Search: Search{Text: text}, pos: offset}
-	p.Nodes, p.Filters, p.Pipes = p.selection(offset > 0, false)
+	p.Nodes, p.Filters, p.Pipes = p.selection(text[:offset], false)
 	if p.pos < len(text) {
 		p.fail(p.pos, "unexpected )", quoteParentheses)
 	}

@@ -139,7 +139,7 @@ func (p *parser) subsearch(t *Term, negated bool) *Node {
 	case t.Typed == "_msg" || t.Typed == "_exists_" || t.Typed == "_missing_":
 		p.fail(t.NameSpan.From, "expected the name of a field", subsearchHint)
 	}
-	sub.Nodes, sub.Filters, sub.Pipes = p.selection(logQL != "", true)
+	sub.Nodes, sub.Filters, sub.Pipes = p.selection(logQL, true)
 	p.expect("|", subsearchHint)
 	p.expect("fields", subsearchHint)
 	for more := true; more; more = sub.Anywhere && p.take(",") {

@@ -92,6 +92,9 @@ func (q *Query) withStage(p *part, stage string) string {
 	case p.selector == "":
 		stage = "* " + stage
 	}
+	if searchexpr.BeginsWithTerm(q.search.Text[at:]) { // The stage would take the term for its argument.
+		stage += " | where"
+	}
 	text := q.search.Text[:at] + " " + stage + " " + strings.TrimLeft(q.search.Text[at:], " ")
 	if _, err := Parse(text); err != nil {
 		return ""

@@ -91,6 +91,11 @@ func TestPlaceOfAnInsertedStage(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, strings.Replace(marked, "§", " | unpack", 1), q.withStage(new(q.outer()), "| unpack"))
 	}
+	for _, before := range []string{`a |= "b"`, `{a="b"} | c="d"`} {
+		q, err := Parse(before + " e")
+		require.NoError(t, err)
+		assert.Equal(t, before+" | json | where e", q.withStage(new(q.outer()), "| json"))
+	}
 	q, err := Parse("a:in(b | top a | fields a)")
 	require.NoError(t, err)
 	inner := q.inner(q.search.Subsearches[0])

@@ -13,7 +13,7 @@ import (
 
 // This file writes the log query for the lines of a search.
 
-// isStaged reports whether the LogQL at the beginning of a search is more than a selector. No terms can follow it then.
+// isStaged reports whether the LogQL at the beginning of a search is more than a selector. Terms after it are a where.
 func isStaged(selector string) bool {
 	return searchexpr.LeadingSelector.FindString(selector) != selector
 }

@@ -25,14 +25,15 @@ type Query struct {
 // call begins a metric query, which has a selector or is a constant.
 var call = regexp.MustCompile(`(?s)^[-+*/(\d.\s]*(vector\s*\(|\w+[\w\s]*\(.*\{\s*\w+\s*[=!]~?=?\s*["` + "`])")
 
-// IsLogQL reports whether a text is meant as LogQL. Terms after a selector make a search, and so do pipes after a log
-// query, unless the whole text is valid LogQL.
+// IsLogQL reports whether a text is meant as LogQL. Terms after a selector or a filter make a search, and so do pipes
+// after a log query, unless the whole text is valid LogQL.
 func IsLogQL(text string) bool {
 	isLike := strings.HasPrefix(strings.TrimSpace(text), "{") || call.MatchString(text)
 	hasPipes := searchexpr.MentionsSubsearch(text) && !strings.Contains(text, "__search__")
 	if selector := searchexpr.LeadingSelector.FindString(text); selector != "" {
 		logQL, rest := searchexpr.CutLogQL(text)
-		isLike, hasPipes = logQL != selector || searchexpr.BeginsWithStage(rest), searchexpr.BeginsWithPipe(rest)
+		isLike = logQL != selector || searchexpr.BeginsWithStage(rest)
+		hasPipes = searchexpr.BeginsWithPipe(rest) || searchexpr.BeginsWithTerm(rest)
 	}
 	if isLike && hasPipes {
 		_, err := syntax.Parse(text)

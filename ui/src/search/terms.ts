@@ -23,11 +23,23 @@ export const firstPipe = (text: string) => blanked(text).search(pipe);
 // endOfFilters is firstPipe, but it skips each where that filters lines.
 export const endOfFilters = (text: string) => blanked(text).search(resultPipe);
 
+// Terms may directly follow a filter of LogQL. pkg/logql/searchexpr/after_filter.go explains the rule.
+const value = String.raw`\s*(?:""|ip\s*\(\s*""\s*\)|[-+]?\s*\.?\d[\p{L}\w.+-]*)`;
+const labelFilter = String.raw`\|(?:[\s(),]*(?:(?:and|or)[\s(]+)?[\p{L}_][\p{L}\w]*\s*(?:[=!]~|[=!<>]=?)${value})+[\s)]*`;
+const filter = new RegExp(String.raw`[|!][=~>]${value}(?:\s*or${value})*|${labelFilter}|\| label_format \w+=""`, 'giu');
+const term = /^\s+(?![\s|,){}=<>~]|![=~>]|\[\d\w*\]|(and|or)(?![\p{L}\w])|$)/iu;
+
+function hasTermAfterFilter(bare: string): boolean {
+  const code = bare.replace(/(#|\/\/).*|\/\*[\s\S]*?\*\//g, ' ');
+  return [...code.matchAll(filter)].some((m) => term.test(code.slice(m.index + m[0].trimEnd().length)));
+}
+
 // isSearch tells a search from LogQL, which has a selector or begins with a function. A search may begin with a
-// selector, too, if terms follow it, and any log query becomes a search by its pipes.
+// selector, too, if terms follow it or a filter, and any log query becomes a search by its pipes.
 export function isSearch(text: string): boolean {
   const bare = text.replace(strings, '""').trim();
-  if (selectorWithTerms.test(bare) || firstPipe(text) >= 0) return true;
+  if (selectorWithTerms.test(bare) || firstPipe(text) >= 0 || (bare[0] === '{' && hasTermAfterFilter(bare)))
+    return true;
   return !/^([|#]|$)/.test(bare) && !selector.test(bare) && !call.test(bare) && !arithmetic.test(bare);
 }
 
