@@ -133,15 +133,16 @@ func (s *selector) selection() Selection {
 	}
 
 	excluded := s.needed(rivals)
+	// The line filters come last: a term such as status>=500 that is typed after a label filter would continue it.
 	out := Selection{
 		Service:   s.service,
-		Stages:    s.lineFilters(excluded) + byLabels,
+		Stages:    strings.TrimSpace(byLabels + " " + s.lineFilters(excluded)),
 		Exclusion: s.exclusion(excluded, service, level),
 		Rule:      s.rule(excluded, service, level),
 	}
 	// The filter |> finds no empty line.
 	if p.Text == miner.Wildcard && len(p.examples) > 0 && strings.TrimSpace(strings.Join(p.examples, "")) == "" {
-		out.Stages = "!~ `\\S`" + byLabels
+		out.Stages = strings.TrimSpace(byLabels + " !~ `\\S`")
 	}
 	return out
 }

@@ -94,8 +94,8 @@ func TestSelectionsHaveTheLinesOfTheirPatterns(t *testing.T) {
 	}
 
 	found := s.described(t, everything)
-	require.Equal(t, `|> "<_>GET /a/<_> <_>" !> "<_>GET /a/<_>/b <_>" !> "<_>GET /a/<_>/b/c <_>"`+
-		` | service_name=~"shop\\.v2|web"`, found["info GET /a/<_>"].Selection.Stages)
+	require.Equal(t, `| service_name=~"shop\\.v2|web" `+
+		`|> "<_>GET /a/<_> <_>" !> "<_>GET /a/<_>/b <_>" !> "<_>GET /a/<_>/b/c <_>"`, found["info GET /a/<_>"].Selection.Stages)
 	require.Equal(t, Selection{
 		Service:   "web",
 		Stages:    `|> "<_>GET /a/<_>/b/c <_>"`,
@@ -133,10 +133,19 @@ func TestWildcardsExtractTheirValues(t *testing.T) {
 		{header + "gave up after # tries", 0, "tries", true},
 		{header + "child has exit code #", 0, "code", false},
 		{header + "queued, size=#, done", 0, "size_2", true},
-		{header + "sent # bytes to \"a\" and `b` <c", 0, "sent", true},
+		{header + "sent # bytes to \"a\" and `b` <c", 0, "sent_bytes", true},
+		{"LOG:  duration: # ms  statement: COMMIT", 0, "duration_ms", true},
+		{header + "gave up after # seconds", 0, "value_seconds", true},
+		{header + "the lock took # µs, took_us=x", 0, "took_2_us", true},
+		{header + "heap has grown by # MiB.", 0, "value_MiB", true},
+		{header + "disk usage # % now", 0, "usage_percent", true},
+		{header + "closed # sessions", 0, "closed", true},
+		{header + "copied at speed # MB/s", 0, "speed", true},
+		{header + "sent to USER ms", 0, "sent_to", false},
 		{"2026-03-14 12:00:00 ERROR lost packets: #\n\tat send", 0, "packets", true},
 		{`{"user":"root","msg":"say \"hi\" to user USER now","n":#}`, 0, "user_2", false},
-		{`"GET /orders/# HTTP/1.1" 200 5`, 0, "orders", true},
+		{`"GET /orders/# HTTP/1.1" 200 5`, 0, "orders", false},
+		{`"GET /orders/#/items HTTP/1.1" 200 5`, 0, "orders", false},
 		{`"GET /find?USER HTTP/1.1" 200 #`, 0, "find", false},
 	} {
 		s := newShop()

@@ -27,6 +27,10 @@ var (
 	// code matches the names of numbers that measure nothing.
 	code = regexp.MustCompile(`(^|_)(id|e?[gpu]id|status|code|port|version|level|line|user)(_|$)`)
 	word = regexp.MustCompile(`[a-z][a-z0-9_]*`)
+	// unitAfter matches the unit that follows a number, but not a rate such as MB/s.
+	unitAfter = regexp.MustCompile(`^ ?((?:[num]|milli|micro|nano)?s(?:ecs?|econds)?|min(?:ute)?s?|h(?:ours)?|days|` +
+		`[kKMGT]i?[bB]|B|bytes|percent)(?:[^\pL\w/=]|$)`)
+	spellOut = strings.NewReplacer("µ", "u", "μ", "u", "%", "percent")
 
 	// particles say nothing about a value, and some are keywords of a search.
 	particles = strings.Fields("a after an and as at by for from if in is not of on or the to was with")
@@ -50,6 +54,7 @@ func wildcardsOf(p *Pattern, m *miner.Miner, labelNames map[string]bool) []Wildc
 		return strings.TrimSpace(line[at.From:at.To])
 	})
 	if isRequest {
+		f.inPath = true
 		prefix, _, _ := strings.Cut(p.Path, miner.Wildcard)
 		out = append(out, f.within(p.Path, `[^\s"]+`, func(line string) string {
 			path := line[max(0, strings.Index(line, prefix)):]
@@ -64,6 +69,8 @@ type fields struct {
 	pattern    *Pattern
 	lines      []string
 	labelNames map[string]bool
+	// inPath is set for the path of a request, whose numbers are IDs.
+	inPath bool
 }
 
 // within describes the wildcards of a part of the pattern. textOf finds that part in a line, and token is the regular
@@ -111,7 +118,7 @@ func (f *fields) within(part, token string, textOf func(line string) string) (ou
 		}
 		w := Wildcard{Number: areQuantities(want)}
 		w.Name = f.name(literals[i], literals[i+1], w.Number)
-		w.Number = w.Number && !code.MatchString(w.Name)
+		w.Number = w.Number && !f.inPath && !code.MatchString(w.Name)
 		misses := len(lines) + 1
 		if at := first + i; first >= 0 {
 			w.Stage = patternStage(whole, at, w.Name)
@@ -263,9 +270,17 @@ func (f *fields) name(before, after string, number bool) string {
 	case last == 0:
 		name = left[0] + "_value"
 	}
-	free := name
+	// A search takes the unit of a bare number from the end of its field's name.
+	unit := ""
+	if m := unitAfter.FindStringSubmatch(spellOut.Replace(after)); number && m != nil {
+		unit = "_" + m[1]
+		if name == right {
+			name = "value"
+		}
+	}
+	free := name + unit
 	for n := 2; f.isTaken(free); n++ {
-		free = name + "_" + strconv.Itoa(n)
+		free = name + "_" + strconv.Itoa(n) + unit
 	}
 	return free
 }
