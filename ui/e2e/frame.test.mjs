@@ -6,6 +6,7 @@ import './frame/times.mjs';
 import './frame/values.mjs';
 import './frame/reach.mjs';
 import './frame/patterns.mjs';
+import './frame/words.mjs';
 import './shell/home.mjs';
 import './shell/operate.mjs';
 import './shell/saved.mjs';

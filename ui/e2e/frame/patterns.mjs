@@ -84,7 +84,34 @@ test('a wildcard leads to its values, and a value to its lines', async () => {
   await page.getByRole('row', { name: /^3 20 .* 40 70$/ }).waitFor();
 });
 
-test('a word of a line offers the values of its wildcard, and is filtered as a whole word', async () => {
+test('an ID in a path leads to its top values, a duration keeps its unit, and each table leads to the other', async () => {
+  const lines = [
+    ...[4711, 4711, 815].map((id) => `192.0.2.7 - - [14/Mar/2026:08:00:00 +0000] "GET /products/${id} HTTP/1.1" 200 5`),
+    ...[100.5, 100.5, 250.5].map((ms) => `LOG:  duration: ${ms} ms  statement: COMMIT`),
+  ];
+  await push(
+    { service_name: 'till' },
+    lines.map((line, i) => [nano(logins.from + i + 1), line]),
+  );
+  const row = (name) => page.getByRole('row', { name }).waitFor();
+  await open(page, find('service:till', { ...logins, tab: 'patterns' }));
+  await click(button('Values of products'));
+  await row(/^4711 2$/);
+  await click(button('Statistics'));
+  await row(/^3 4,711 .* 10,237$/);
+
+  await open(page, find('service:till', { ...logins, tab: 'patterns' }));
+  await click(button('Values of duration_ms'));
+  await row(/^3 .* 25\d\S* ms 45\d\S* ms$/);
+  await click(button('Top values'));
+  await row(/^100.5 2$/);
+
+  await open(page, find('service:till | top method', logins));
+  await row(/^GET 3$/);
+  assert.equal(await button(/^(Statistics|Top values)$/).count(), 0);
+});
+
+test('a word of a line offers the values of its wildcard, and is filtered by a plain term', async () => {
   const choose = async (item) => {
     await open(page, find(search, logins));
     await click(page.locator('.row', { hasText: 'for ann from 192.0.2.6' }).locator('.mark'));
@@ -94,6 +121,6 @@ test('a word of a line offers the values of its wildcard, and is filtered as a w
   await choose(/^Values of password_for/);
   await page.getByRole('row', { name: /^lee 1/ }).waitFor();
   await choose('Filter for “ann”');
-  await listed(5);
-  assert.equal(asked(), `${search} |~ \`(?i)\\bann\\b\``);
+  await listed(10);
+  assert.equal(asked(), `${search} ann`);
 });

@@ -144,7 +144,6 @@ export function Explore({ place }: { place: Place }) {
   const terms = searched ?? (shownQuery ? null : []), show = (q: string) => run(q, { tab: 'lines' });
   const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : shown?.answer.entries ?? [];
   const acts: Acts = {
-    lines: list,
     narrow: ({ service, stages }, pipes = search?.pipes?.text.slice(2), tab = 'lines') => {
       const log = logPart(source[0] ?? '') ?? '';
       const narrowed = terms ? [...terms, service ? labelTerm('service_name', service) : '', stages] : [addStage(service ? addMatcher(log, 'service_name', '=', service) : log, stages)];

@@ -1,5 +1,6 @@
 // The wildcards of a pattern as fields. The store names them, and writes the stages that extract them.
 import type { Entry } from '../api';
+import { statisticsOf } from '../search/pipes';
 import type { Acts, Selection } from './fields/choices';
 
 export interface Wildcard {
@@ -19,8 +20,7 @@ export interface Kind {
 
 // valuesChoice shows the most frequent values of a wildcard, or the distribution and the sum of its numbers.
 export function valuesChoice({ selection }: Kind, { name, stage, number }: Wildcard, acts: Acts) {
-  const figures = ['p50', 'p95', 'p99', 'max', 'sum'].map((figure) => `${figure}(${name})`);
-  const pipes = number ? `stats count(), ${figures.join(', ')}` : `top ${name}`;
+  const pipes = number ? statisticsOf(name) : `top ${name}`;
   return {
     text: `Values of ${name}`,
     code: `| ${pipes}`,

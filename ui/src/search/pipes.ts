@@ -13,6 +13,10 @@ export interface Stats {
 
 export const figure = (text: string, name = text) => ({ text, name });
 
+// statisticsOf is the pipe for the distribution and the sum of a field's numbers.
+export const statisticsOf = (field: string) =>
+  `stats count(), ${['p50', 'p95', 'p99', 'max', 'sum'].map((name) => `${name}(${field})`).join(', ')}`;
+
 export const isTable = (pipes?: Pipes) => !!(pipes?.count || pipes?.histogram || pipes?.fields);
 
 export const groupText = ({ name, text }: Pipes['groups'][0]) => text ?? nameText(name);

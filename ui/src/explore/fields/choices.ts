@@ -1,7 +1,8 @@
 // What the menus of a line offer, with the search term or LogQL that each choice writes.
 import type { Entry } from '../../api';
-import { escapeRegExp, quote } from '../../logql';
+import { quote } from '../../logql';
 import { copy as copyText } from '../../saved/copy';
+import { withTerm } from '../../search/refine';
 import { fieldText, labelTerm, phrase, termOf } from '../../search/write';
 import services from '../../servicelabels.json';
 import { plain } from '../lines/ansi';
@@ -22,8 +23,6 @@ export interface Acts {
   adds: (op: Op, by: Value | string) => string;
   // narrow adds a selection to the search or the LogQL in the bar. The pipes stay, unless it is given others.
   narrow: (by: Selection, pipes?: string, tab?: string) => void;
-  // lines are those in the list.
-  lines: Entry[];
   // terms is set while the bar holds a search without stages. source is what pipes follow: these terms, or the log query.
   // pipe runs it, or other terms, with other pipes.
   terms?: string[];
@@ -92,26 +91,20 @@ export const valueChoices = (e: Entry, v: Value, acts: Acts): Choice[] => [
   { icon: 'copy', text: 'Copy value', act: () => copy(v.value) },
 ];
 
-// wordFilter is the choice that filters by a word. A term also matches within longer words, so a stage takes its place
-// if the list shows that this makes a difference.
-function wordFilter(icon: Choice['icon'], text: string, op: Op, e: Entry, word: string, acts: Acts): Choice {
-  const part = escapeRegExp(word), whole = part.replace(/^\w/, '\\b$&').replace(/\w$/, '$&\\b');
-  const has = (expr: string, { line }: Entry) => new RegExp(expr, 'i').test(line);
-  const stages = `${op === '=' ? '|' : '!'}~ ${quote(`(?i)${whole}`)}`;
-  const differs = has(whole, e) && acts.lines.some((other) => has(part, other) && !has(whole, other));
-  return { ...filterChoice(icon, `${text} “${short(word)}”`, op, word, acts), ...(differs && { code: stages, act: () => acts.narrow({ stages }) }) };
-}
-
 // wordChoices is for a word of the line, which may be the value of a field, too.
 export function wordChoices(e: Entry, word: string, acts: Acts): Choice[] {
   const { apply } = acts;
   const field = valuesOf(e).find((v) => v.value === word && v.from !== 'label');
+  // A line filter misses a word that the line has only with escapes, such as caf\u00e9 in JSON. A term finds it.
+  const needsTerm = !e.line.includes(word), isSearch = acts.terms || needsTerm;
+  const adds = (op: Op) => (needsTerm ? termOf(op, word) : acts.adds(op, word));
+  const filter = (op: Op) => ({ code: adds(op), act: () => (needsTerm ? apply(() => withTerm(acts.source, adds(op))) : acts.filter(op, word)) });
   return [
     ...follow(word, acts),
     ...(field ? filters(e, field, acts) : []),
-    wordFilter('search', 'Filter for', '=', e, word, acts),
-    wordFilter('equal-not', 'Filter out', '!=', e, word, acts),
-    { icon: 'chart-column', text: 'Count matching lines over time', code: acts.terms ? '| stats count()' : 'sum(count_over_time(…))', act: () => (acts.terms ? acts.pipe('stats count()', 'chart', [...acts.terms, termOf('=', word)]) : apply((q) => countText(q, word))) },
+    { icon: 'search', text: `Filter for “${short(word)}”`, ...filter('=') },
+    { icon: 'equal-not', text: `Filter out “${short(word)}”`, ...filter('!=') },
+    { icon: 'chart-column', text: 'Count matching lines over time', code: isSearch ? '| stats count()' : 'sum(count_over_time(…))', act: () => (isSearch ? acts.pipe('stats count()', 'chart', [...acts.source, adds('=')]) : apply((q) => countText(q, word))) },
     { icon: 'copy', text: 'Copy word', act: () => copy(word) },
   ];
 }

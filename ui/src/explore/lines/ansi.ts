@@ -58,14 +58,15 @@ class Style {
   }
 }
 
-// spans returns the plain text and the parts of it that have a style.
-export function spans(raw: string): { text: string; styled: Span[] } {
-  if (!any.test(raw)) return { text: raw, styled: [] };
-  const styled: Span[] = [];
+// spans returns the plain text, the parts of it that have a style, and the offsets at which codes were taken out.
+export function spans(raw: string): { text: string; styled: Span[]; gaps: number[] } {
+  if (!any.test(raw)) return { text: raw, styled: [], gaps: [] };
+  const styled: Span[] = [], gaps: number[] = [];
   const now = new Style();
   let text = '', end = 0, since = 0, style = '';
   for (const m of raw.matchAll(codes)) {
     text += raw.slice(end, m.index);
+    gaps.push(text.length);
     end = m.index + m[0].length;
     const sgr = m[1] ?? m[2];
     if (sgr === undefined) continue;
@@ -76,5 +77,5 @@ export function spans(raw: string): { text: string; styled: Span[] } {
   }
   text += raw.slice(end);
   if (style && text.length > since) styled.push({ from: since, to: text.length, style });
-  return { text, styled };
+  return { text, styled, gaps };
 }

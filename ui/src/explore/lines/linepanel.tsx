@@ -44,7 +44,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
   const [menu, setMenu] = useState<(MenuAt & { at?: number }) | null>(null);
   const offer: Offer = (anchor, title, choices) => setMenu({ anchor, title, choices, at: Number((anchor as HTMLElement).dataset.at ?? -1) });
   const said = saidBy(entry), level = levelOf(entry), ids = idsOf(entry), cause = causeOf(entry);
-  const { text, styled } = useMemo(() => spans(said?.message || entry.line), [entry]);
+  const { text, styled, gaps } = useMemo(() => spans(said?.message || entry.line), [entry]);
   // The frames of a stack trace are not wrapped, so that each has one row.
   const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
   // An exception that does not stand before the frames is repeated on top.
@@ -60,7 +60,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
     <Panel label="Line" close={close} title={<><h2 class="unseen">Line</h2><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
       steps={<><Do icon="chevron-up" label="Previous line" title="Previous line (K)" act={() => step(-1)} /><Do icon="chevron-down" label="Next line" title="Next line (J)" act={() => step(1)} /></>}>
       {thrown.map((exception) => <p class="thrown mono" key={exception}>{exception.slice(0, 500)}</p>)}
-      <pre class="msg" {...words(entry, acts, offer)}><Words text={text} to={frames} styled={styled} hits={hits} />{frames < text.length && <span class="frames"><Words text={text} from={frames} styled={styled} hits={hits} /></span>}</pre>
+      <pre class="msg" {...words(entry, acts, offer)}><Words text={text} to={frames} gaps={gaps} styled={styled} hits={hits} />{frames < text.length && <span class="frames"><Words text={text} from={frames} gaps={gaps} styled={styled} hits={hits} /></span>}</pre>
       {cause && said?.rest.some(([name]) => name === cause.name) && said.message && <pre class="cause"><span class="quiet">{cause.label}</span> {cause.text.slice(0, 1000)}</pre>}
       <div class="do">
         {ids.length > 0 && <button class="b" title={`All lines with this ${ids.map(({ field }) => field).join(' or ')} (T)`} onClick={() => actions.trace(entry, ids)}><Icon name="waypoints" />Trace</button>}

@@ -29,10 +29,12 @@ const word = /\/?[\p{L}\p{N}_](?:[\p{L}\p{N}_.:@/+-]*[\p{L}\p{N}_])?/gu;
 const most = 2000;
 
 // Words shows the text with buttons for its words, the first ones at least. The first can be reached by the Tab key.
-export function Words({ text, from = 0, to = text.length, styled, hits }: Props) {
+// A word ends at a gap, where the stored line has a colour's code, because no filter would find text across it.
+export function Words({ text, from = 0, to = text.length, styled, hits, gaps }: Props & { gaps: number[] }) {
   const out: ComponentChildren[] = [];
   let end = from, n = 0;
-  for (const { 0: w, index } of text.matchAll(word)) {
+  const words = [0, ...gaps].flatMap((at, i) => Array.from(text.slice(at, gaps[i]).matchAll(word), (m) => [m[0], at + m.index] as const));
+  for (const [w, index] of words) {
     if (index < from) continue;
     if (n === most || index >= to) break;
     if (index > end) out.push(<LineText text={text} from={end} to={index} styled={styled} hits={hits} />);

@@ -13,6 +13,7 @@ import {
   type Stats,
   seriesGroups,
   sortedBy,
+  statisticsOf,
   statsOf,
   withStats,
 } from '../../search/pipes';
@@ -23,6 +24,7 @@ import type { Asked } from '../asked';
 import { figures as functions } from '../charts/figures';
 import { unitNamed } from '../charts/measure';
 import { type Field, isGroup, isNumber, pipeName, reading } from '../fields/catalogue';
+import { conversion } from '../fields/clicks';
 import { FieldPick, fieldOptions } from '../fields/fieldpick';
 import { Pick } from '../pick';
 import type { Shown } from '../shown';
@@ -100,6 +102,14 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
           });
       },
     );
+  // A number may name a thing or measure it, so the values of one field and its statistics lead to each other.
+  const [field, ...others] = new Set([
+    ...by.map(groupText),
+    ...figures.flatMap((f) => (f.field ? nameText(f.field) : [])),
+  ]);
+  const hasNumbers = !intervals && rows.some(([value]) => conversion(String(value).replace(' ', '')) !== null);
+  const hasOtherTable = field && !others.length && figures.length > 0 && (!by.length || hasNumbers);
+  const [otherTitle, otherPipe] = by.length ? ['Statistics', statisticsOf(field)] : ['Top values', `top ${field}`];
   const most = Math.max(...rows.map((row) => Number(row[2])));
   const noun = histogram ? 'bucket' : intervals ? 'row' : 'group';
   const extent = isList
@@ -120,6 +130,12 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
           }
         />
         <span class="grow" />
+        {hasOtherTable && (
+          <button type="button" class="b quiet" onClick={() => run(withPipes(search.terms, otherPipe))}>
+            <Icon name="table-2" />
+            {otherTitle}
+          </button>
+        )}
         {chartable(search.pipes).length > 0 && (
           <button type="button" class="b quiet" onClick={() => run(edited.text, { tab: 'chart' })}>
             <Icon name="chart-line" />
