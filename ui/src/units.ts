@@ -21,20 +21,20 @@ const compact = Intl.NumberFormat('en', { notation: 'compact', maximumSignifican
 // short is for the sides of charts.
 export const short = (n: number) => (n !== 0 && Math.abs(n) < 0.01 ? String(Number(n.toPrecision(2))) : compact.format(n).replace('K', 'k'));
 
-export function bytes(n: number): string {
+export function bytes(n: number, most?: number): string {
   const u = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
   let i = 0;
   while (Math.abs(n) >= 999.5 && i < u.length - 1) { n /= 1000; i++; }
-  return `${digits(n, i > 0 ? 2 : 3)} ${u[i]}`;
+  return `${digits(n, most ?? (i > 0 ? 2 : 3))} ${u[i]}`;
 }
 
-export function seconds(s: number): string {
+export function seconds(s: number, most?: number): string {
   const size = Math.abs(s);
-  if (size >= 172800) return `${digits(s / 86400, 2)} days`;
-  if (size >= 7200) return `${digits(s / 3600, 2)} h`;
-  if (size >= 90) return `${digits(s / 60, 2)} min`;
-  if (size >= 1 || s === 0) return `${digits(s, 3)} s`;
-  return size >= 1e-3 ? `${digits(s * 1e3, 3)} ms` : `${digits(s * 1e6, 3)} µs`;
+  if (size >= 172800) return `${digits(s / 86400, most ?? 2)} days`;
+  if (size >= 7200) return `${digits(s / 3600, most ?? 2)} h`;
+  if (size >= 90) return `${digits(s / 60, most ?? 2)} min`;
+  if (size >= 1 || s === 0) return `${digits(s, most ?? 3)} s`;
+  return size >= 1e-3 ? `${digits(s * 1e3, most ?? 3)} ms` : `${digits(s * 1e6, most ?? 3)} µs`;
 }
 
 const unitMs: Record<string, number> = { ms: 1, s: 1e3, m: 60e3, h: 3600e3, d: 86400e3, w: 604800e3, y: 31536e6 };

@@ -102,7 +102,7 @@ test('an ID in a path leads to its top values, a duration keeps its unit, and ea
 
   await open(page, find('service:till', { ...logins, tab: 'patterns' }));
   await click(button('Values of duration_ms'));
-  await row(/^3 .* 25\d\S* ms 45\d\S* ms$/);
+  await row(/^3 100.5 ms .* 250.5 ms 451.5 ms$/);
   await click(button('Top values'));
   await row(/^100.5 2$/);
 

@@ -28,6 +28,9 @@ interface Props {
   pick?: (row: Cell[]) => void;
 }
 
+// A unit costs a cell no digit: numbers without one have four, too.
+const cellDigits = 4;
+
 export function Grid({ heads, rows, sort, busy, bar, pick }: Props) {
   const head = ({ name, unit, remove }: Head) => {
     if (!sort) return <th key={name}>{name}</th>;
@@ -44,7 +47,7 @@ export function Grid({ heads, rows, sort, busy, bar, pick }: Props) {
     );
   };
   const textOf = (value: Cell, { unit = '', isTime }: Head) => {
-    if (typeof value !== 'string') return value === null ? '–' : written(value, unit);
+    if (typeof value !== 'string') return value === null ? '–' : written(value, unit, false, cellDigits);
     if (isTime) return local(Date.parse(value), !sort || value.includes('.'));
     return shown(plain(value)) || (sort ? emptyGroup : '');
   };
