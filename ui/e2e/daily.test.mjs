@@ -145,7 +145,7 @@ test('a number has its percentiles, and its chart any function', async () => {
   await explore('orders');
   const values = orders.map(({ ms }) => ms / 1000);
   const took = await unfold('took');
-  const [average, ...others] = figures(values).map(seconds);
+  const [average, ...others] = figures(values).map((s) => seconds(s));
   const names = ['p50', 'p95', 'p99', 'Maximum'];
   await shows('.numbers button', [
     `Minimum${seconds(Math.min(...values))}`,
@@ -158,7 +158,10 @@ test('a number has its percentiles, and its chart any function', async () => {
   await page.getByRole('heading', { name: '95th percentile of took by zone' }).waitFor();
   await page.getByLabel('Function').selectOption('Maximum');
   const highest = groups(orders, ({ zone }) => zone).map(([, all]) => Math.max(...all.map(({ ms }) => ms / 1000)));
-  await shows('.values td:nth-child(4)', highest.toSorted((a, b) => b - a).map(seconds));
+  await shows(
+    '.values td:nth-child(4)',
+    highest.toSorted((a, b) => b - a).map((s) => seconds(s)),
+  );
   await page.getByLabel('Function').selectOption('Sum');
   await page.getByRole('heading', { name: 'Sum of took by zone' }).waitFor();
 });
@@ -231,7 +234,11 @@ test('a table has counts and percentiles of its groups, and a row filters', asyn
     .map(([name, all]) => ({ name, values: all.map(({ ms }) => ms / 1000) }))
     .sort((a, b) => Math.max(...b.values) - Math.max(...a.values));
   const want = rows.map(({ name, values }) =>
-    [name, values.length, ...[...figures(values).slice(1), sum(values), figures(values)[0]].map(seconds)].join(' '),
+    [
+      name,
+      values.length,
+      ...[...figures(values).slice(1), sum(values), figures(values)[0]].map((s) => seconds(s, 4)),
+    ].join(' '),
   );
   await shows('.groups tbody tr', want);
   await page.reload();
@@ -255,7 +262,8 @@ test('the table in a link of 0.11.0 shows which address sends most, and ranks al
   const rows = clients
     .map(([name, all]) => ({ name, values: all.map((request) => request.bytes) }))
     .sort((a, b) => b.values.at(-1) - a.values.at(-1));
-  const text = ({ name, values }) => [name, values.length, ...[...figures(values), sum(values)].map(bytes)].join(' ');
+  const text = ({ name, values }) =>
+    [name, values.length, ...[...figures(values), sum(values)].map((n) => bytes(n, 4))].join(' ');
   await shows('.groups tbody tr', rows.slice(0, 200).map(text));
   await page.locator('.groups th').getByRole('button', { name: /^max/ }).click();
   await shows('.groups tbody tr', rows.toReversed().slice(0, 200).map(text));

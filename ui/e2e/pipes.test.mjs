@@ -149,7 +149,7 @@ test('p95 by route, as a table, as a chart, and on the first page', async () => 
   const want = ['/products/<_>', '/pay'].map((route) => {
     const all = requests.flatMap((r) => (r.route === route ? r.took : [])).sort((a, b) => a - b);
     const at = (rank) => all[Math.floor(rank)] * (1 - (rank % 1)) + all[Math.ceil(rank)] * (rank % 1);
-    return [route, count(all.length), ...[0.5, 0.95, 0.99].map((q) => seconds(at(q * (all.length - 1))))].join(' ');
+    return [route, count(all.length), ...[0.5, 0.95, 0.99].map((q) => seconds(at(q * (all.length - 1)), 4))].join(' ');
   });
   await becomes(rows, want);
   assert.equal(clicks, 5);

@@ -119,7 +119,7 @@ test('a flush brings the stored bytes of each day', { timeout: 120e3 }, async ({
   const { days, disks = [] } = (await (await answer).json()).storage;
   assert.deepEqual(
     await rows('Stored'),
-    days.map((d) => [d.day, ...[d.chunks, d.skip_indexes, d.index, d.total].map(bytes)]),
+    days.map((d) => [d.day, ...[d.chunks, d.skip_indexes, d.index, d.total].map((n) => bytes(n))]),
   );
   await page
     .locator('.totals')
