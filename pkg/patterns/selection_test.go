@@ -95,7 +95,8 @@ func TestSelectionsHaveTheLinesOfTheirPatterns(t *testing.T) {
 
 	found := s.described(t, everything)
 	require.Equal(t, `| service_name=~"shop\\.v2|web" `+
-		`|> "<_>GET /a/<_> <_>" !> "<_>GET /a/<_>/b <_>" !> "<_>GET /a/<_>/b/c <_>"`, found["info GET /a/<_>"].Selection.Stages)
+		`|> "<_>GET /a/<_> <_>" !> "<_>GET /a/<_>/b <_>" !> "<_>GET /a/<_>/b/c <_>"`,
+		found["info GET /a/<_>"].Selection.Stages)
 	require.Equal(t, Selection{
 		Service:   "web",
 		Stages:    `|> "<_>GET /a/<_>/b/c <_>"`,

@@ -65,8 +65,9 @@ func TestMistakesAfterAStageStayErrors(t *testing.T) {
 
 func TestValidStagesHaveNoTerms(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	parts := strings.Split(`|= "a"§!= "a"§!~ "a"§!> "a"§or "b"§or ip("::1")§| a="b"§| a§| (§(§)§,§and§OR§a="b"§é != "b"§`+
-		`order>1§a§= "b"§> -1.5e+3§== 5KB§< 1h5m§=ip("::1")§| json§| drop a§| label_format a=""§/* "c" d */§# ="c" d`+"\n", "§")
+	parts := strings.Split(`|= "a"§!= "a"§!~ "a"§!> "a"§or "b"§or ip("::1")§| a="b"§| a§| (§(§)§,§`+
+		`and§OR§a="b"§é != "b"§order>1§a§= "b"§> -1.5e+3§== 5KB§< 1h5m§=ip("::1")§| json§| drop a§`+
+		`| label_format a=""§/* "c" d */§# ="c" d`+"\n", "§")
 	valid := 0
 	for range 30_000 {
 		stages := `|= ""`

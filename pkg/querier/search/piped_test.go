@@ -177,7 +177,7 @@ func TestErrorsOfPipes(t *testing.T) {
 		`a | §jsn | top b`, "did you mean json?",
 		`a | §user:ann`, `put "where" before`,
 		`a | json | §jsn`, "did you mean json",
-		`a |= "b" §c`, "| where",
+		`a | unpack §c`, "| where",
 		`a | regexp §"(" | top b`, "regular expression",
 		`id:in(a | regexp §b | fields id)`, "as a string",
 		`a | §unwrap b`, "stats sum(",
