@@ -11,7 +11,7 @@ const shared = [
   'links', 'servicelabels', 'alerts/status', 'usage/report', 'saved/(audit|copy|export|figure|rule|rulestore|testalert)', 'explore/services', 'search/pipes', 'explore/table/rowlines',
   'explore/editor/previews', 'operate/section', 'explore/charts/(bars|bytime|compare|figures|title)', 'explore/fields/(clicks|fieldpick)', 'explore/lines/(download|linepanel|values)',
   // These views are as small, although only one part has each.
-  'explore/(dropdialog|droprule|empty|stats)', 'explore/editor/(help|correct)',
+  'explore/(dropdialog|droprule|empty|stats)', 'explore/editor/(help|correct)', 'explore/table/piped',
 ];
 
 // The built files lie where the Go package ui embeds them. Names carry no hash, so that a rebuild of the same source
