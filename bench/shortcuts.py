@@ -320,6 +320,22 @@ def ages_load(run: Run, args: argparse.Namespace) -> None:
     measure(store, "ages, cold", "time-bounds", questions, cold=True)
 
 
+def pods_load(run: Run, args: argparse.Namespace) -> None:
+    """A search for an ID in a flushed hour of many pods."""
+    store, end, pods = Switchable(run, args), int(time.time()) // 60 * 60, args.pods or 30_000
+    store.start()
+    for first in range(0, pods, 200):
+        streams = []
+        for pod in range(first, first + 200):
+            times = sorted(rng.sample(range((end - HOUR) * SECOND, end * SECOND), 20 * args.scale))
+            entries = [encode_entry((ts, f"msg=done request={rng.getrandbits(128):032x}")) for ts in times]
+            streams.append((label_text({"app": "jobs", "pod": str(pod)}), entries))
+        store.push(encode_streams(streams))
+    store.flush()
+    absent = Question("an absent ID", "number", HOUR, f'sum(count_over_time({{app="jobs"}} |= "{"5a" * 16}" [1h]))', "")
+    measure(store, "pods", "ids-first", store.questions([absent], end))
+
+
 def seconds_load(run: Run, args: argparse.Namespace) -> None:
     """A busy stream in whole seconds. The switch acts on pushes, so each of its positions gets a stream of its own."""
     if args.only and "block-ties" not in args.only:
@@ -353,6 +369,7 @@ LOADS = {
     "export": export_load,
     "weeks": weeks_load,
     "ages": ages_load,
+    "pods": pods_load,
     "seconds": seconds_load,
 }
 

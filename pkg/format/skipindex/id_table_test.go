@@ -3,6 +3,7 @@ package skipindex
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -64,8 +65,8 @@ func (b *idBundle) left(t testing.TB, probes ...Probe) (chunks []int) {
 		require.NoError(t, err)
 		rows[hash] = found
 	}
-	for n, ref := range b.Refs() {
-		if search == nil || !b.Judge(ref, search, rows).RuledOut {
+	for n, verdict := range b.Judge(b.Refs(), search, rows) {
+		if search == nil || !verdict.RuledOut {
 			chunks = append(chunks, n)
 		}
 	}
@@ -204,11 +205,37 @@ func TestVersionsWithoutIDTable(t *testing.T) {
 	for _, ref := range directory.Refs() {
 		_, _, err := Open(directory.Object(data, ref), ref)
 		require.NoError(t, err)
-		require.Equal(t, Verdict{Bundled: true}, directory.Judge(ref, IDSearch{{}}, nil))
+		verdicts := maps.Collect(directory.Judge([]model.ChunkRef{ref}, IDSearch{{}}, nil))
+		require.Equal(t, map[int]Verdict{0: {}}, verdicts)
 	}
 
 	contents := (&idSetEncoder{out: []byte("LSSH\x02\x01" + "\x01a\x04\x0a\x00\x3e\x00\x00")}).finish()
 	sections, err := OpenShared(contents, int64(len(contents)+0x3e))
 	require.NoError(t, err)
 	require.Equal(t, BundleLayout{Middle: ByteRange{0, 0x3e}}, sections[0].BundleLayout)
+}
+
+func TestJudgeFindsTheChunksThatBothListsHave(t *testing.T) {
+	rng := rand.New(rand.NewPCG(4, 4))
+	for range 300 {
+		bundle := &Bundle{tenant: "acme"}
+		var refs []model.ChunkRef
+		want := map[int]Verdict{}
+		bundled, wanted := rng.Float64(), rng.Float64()
+		for n := range int32(200) {
+			row := bundleRow{from: int64(n / 7), fingerprint: uint64(n)}
+			row.ids.present, row.ids.blocks = true, n
+			isBundled := rng.Float64() < bundled*bundled
+			if isBundled {
+				bundle.rows = append(bundle.rows, row)
+			}
+			if rng.Float64() < wanted*wanted {
+				if isBundled {
+					want[len(refs)] = Verdict{RuledOut: true, Blocks: n}
+				}
+				refs = append(refs, model.ChunkRef{Tenant: "acme", From: row.from, Fingerprint: row.fingerprint})
+			}
+		}
+		require.Equal(t, want, maps.Collect(bundle.Judge(refs, IDSearch{{}}, nil)))
+	}
 }

@@ -49,7 +49,10 @@ func newManyPods(t *testing.T, rng *rand.Rand, pods int) *manyPods {
 	for pod := range pods {
 		stream := labels.FromStrings("app", fmt.Sprint("app", pod%3), "pod", fmt.Sprint(pod))
 		for range 1 + rng.IntN(2) {
-			where := []string{"unflushed", "replicas", "deleted", "stored"}[min(3, rng.IntN(30))]
+			where := []string{"unflushed", "replicas", "stored"}[min(2, rng.IntN(30))]
+			if pod%10 == 0 && rng.IntN(3) == 0 {
+				where = "deleted"
+			}
 			// Many chunks begin in the same millisecond.
 			at := midnight + rng.Int64N(300)*int64(time.Second)
 			var entries []refeval.Entry
@@ -100,7 +103,7 @@ func newManyPods(t *testing.T, rng *rand.Rand, pods int) *manyPods {
 	m.requests, err = deletes.New(cfg, deletes.Deps{Bucket: objstoretest.NewMemory(), Limits: overrides})
 	require.NoError(t, err)
 	require.NoError(t, m.requests.Refresh(m.ctx))
-	const deleted = `{app=~".+"} |= "state=deleted"`
+	const deleted = `{pod=~".*0"} |= "state=deleted"`
 	request := deletes.Params{Query: deleted, Start: midnight, End: midnight + int64(podsSpan)}
 	_, err = m.requests.Add(m.ctx, "acme", request)
 	require.NoError(t, err)
@@ -151,5 +154,5 @@ func TestIDsOfManyStreamsAgainstPlain(t *testing.T) {
 			}
 		}
 	}
-	require.Greater(t, shortcut.Counts()[counter], before+pods)
+	require.Greater(t, shortcut.Counts()[counter], before+5*pods)
 }
