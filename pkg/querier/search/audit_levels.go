@@ -128,7 +128,7 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 	}
 	for i, stage := range query.Stages {
 		f, ok := stage.(*syntax.LineFilter)
-		if ok && a.warnOfText(queryOf(query.Matchers, nil, query.Stages[:i]...), f) {
+		if ok && a.warnOfText(queryOf(query.Matchers, nil, query.Stages[:i]...), f, last) {
 			return true
 		}
 	}
@@ -136,7 +136,7 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 }
 
 // warnOfText warns of a line filter for a level that misses all lines which now state that level.
-func (a *auditor) warnOfText(lines *syntax.LogQuery, f *syntax.LineFilter) bool {
+func (a *auditor) warnOfText(lines *syntax.LogQuery, f *syntax.LineFilter, last int64) bool {
 	negated, isPositive := map[syntax.LineFilterOp]syntax.LineFilterOp{
 		syntax.LineContains: syntax.LineNotContains,
 		syntax.LineMatches:  syntax.LineNotMatches,
@@ -155,7 +155,9 @@ func (a *auditor) warnOfText(lines *syntax.LogQuery, f *syntax.LineFilter) bool 
 	}
 	lines = a.within(lines).query(strings.Join(terms, " OR "))
 	missed := withStages(lines, &syntax.LineFilter{Op: negated, Alternatives: f.Alternatives})
-	for _, stream := range a.newest(missed, 1) {
+	since := a.lookups // Only a line after the last match is evidence.
+	since.interval.Start = max(last, a.interval.Start)
+	for _, stream := range since.newest(missed, 1) {
 		// The store also guesses a level from the words of a message.
 		line := stream.Entries[0].Line
 		stated := logline.Parse([]byte(line)).Level
