@@ -22,8 +22,10 @@ import (
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/querier/fanout"
+	"logstore/pkg/store/skipstore"
 )
 
 // manyPods has small streams whose lines have IDs. Their chunks are in bundles that overlap, in none, or in memory.
@@ -87,10 +89,15 @@ func newManyPods(t *testing.T, rng *rand.Rand, pods int) *manyPods {
 	m.described = newFlushed(t, rng.IntN(2) == 0, chunks)
 	var parts [4][]model.ChunkRef
 	for _, ref := range m.refs {
-		for range rng.IntN(3) { // A chunk may be in several bundles, or only in that of its flush.
-			part := rng.IntN(len(parts))
+		for range (rng.IntN(20) + 9) / 10 { // A chunk may be in several bundles, or in none.
+			part := rng.IntN(2) + 2*min(1, int((ref.From-midnight/1e6)/150e3))
 			parts[part] = append(parts[part], ref)
 		}
+	}
+	if rng.IntN(4) > 0 { // Otherwise the bundle of the flush has all chunks.
+		require.NoError(t, m.List(m.ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
+			return m.Delete(m.ctx, o.Key)
+		}))
 	}
 	for part, refs := range parts {
 		m.bundle(1+part, refs...)
@@ -123,7 +130,7 @@ func TestIDsOfManyStreamsAgainstPlain(t *testing.T) {
 	if testing.Short() {
 		pods = 600
 	}
-	for seed := range difftest.Seeds(t, "PLAIN_SEED", 2) {
+	for seed := range difftest.Seeds(t, "PLAIN_SEED", 3) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newManyPods(t, rng, pods)
 		source := m.restart()
