@@ -1,6 +1,6 @@
 package keytable
 
-// pageSize is the number of items or keys in a page.
+// pageSize is the number of items in a page.
 const pageSize = 1024
 
 // List is a slice that grows page by page, so that its items are not copied. Its zero value is empty.

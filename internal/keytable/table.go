@@ -12,9 +12,9 @@ import (
 type Table struct {
 	// slots is a hash table with linear probing. Its length is a power of two.
 	slots []slot
-	// pages has the bytes of pageSize keys each, and ends says where each key ends in its page.
+	// pages has the bytes of the keys. A page never grows, so that a key is written once and stays in its place.
 	pages [][]byte
-	ends  List[int]
+	spans List[span]
 	// length is the sum of the lengths of all keys.
 	length int64
 	// batch has the keys that Numbers is looking up. Callers that come with a few keys at a time would spend most of
@@ -31,14 +31,17 @@ type slot struct {
 	number uint32
 }
 
+// span is the place of a key.
+type span struct{ page, from, to uint32 }
+
 const (
 	// Overhead is about the memory of a key besides its bytes.
 	Overhead = 32
 	// keyCost is what cpupool.Slot.Work is told for a lookup.
 	keyCost  = 64
 	minSlots = 64
-	// maxPageGuess bounds the bytes that a new page gets in advance.
-	maxPageGuess = 256 << 10
+	// These bound the bytes that a new page gets in advance.
+	minPageBytes, maxPageBytes = 256, 4 << 20
 )
 
 // seed keeps senders from choosing keys that collide.
@@ -48,20 +51,15 @@ var seed = maphash.MakeSeed()
 func Hash(key []byte) uint32 { return uint32(maphash.Bytes(seed, key)) }
 
 // Len returns the number of keys.
-func (t *Table) Len() int { return t.ends.Len() }
+func (t *Table) Len() int { return t.spans.Len() }
 
 // Bytes returns about the memory of the table.
 func (t *Table) Bytes() int64 { return t.length + Overhead*int64(t.Len()) }
 
 // Key returns key n. Its bytes stay valid, and must not be changed.
 func (t *Table) Key(n int) []byte {
-	page, i := uint(n)/pageSize, uint(n)%pageSize
-	ends := t.ends.pages[page]
-	from := 0
-	if i > 0 {
-		from = ends[i-1]
-	}
-	return t.pages[page][from:ends[i]:ends[i]]
+	s := t.spans.At(n)
+	return t.pages[s.page][s.from:s.to:s.to]
 }
 
 // Number returns the number of a key. It adds a copy of a new key, whose number is the former Len.
@@ -121,17 +119,16 @@ func (t *Table) number(hash uint32, key []byte) int {
 
 // keep appends a copy of a key to the pages.
 func (t *Table) keep(key []byte) {
-	if t.Len()%pageSize == 0 {
-		guess := 0
-		if len(t.pages) > 0 {
-			previous := len(t.pages[len(t.pages)-1])
-			guess = min(previous+previous/16, maxPageGuess)
-		}
-		t.pages = append(t.pages, make([]byte, 0, guess))
+	page := len(t.pages) - 1
+	if page < 0 || len(key) > cap(t.pages[page])-len(t.pages[page]) {
+		// Bytes leaves out the free part of a page, so a page is small beside the table.
+		size := max(len(key), minPageBytes, int(min(t.length/16, maxPageBytes)))
+		t.pages = append(t.pages, make([]byte, 0, size))
+		page++
 	}
-	last := &t.pages[len(t.pages)-1]
-	*last = append(*last, key...)
-	t.ends.Append(len(*last))
+	from := len(t.pages[page])
+	t.pages[page] = append(t.pages[page], key...)
+	t.spans.Append(span{page: uint32(page), from: uint32(from), to: uint32(from + len(key))})
 	t.length += int64(len(key))
 }
 

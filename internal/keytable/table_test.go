@@ -2,6 +2,7 @@ package keytable
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -38,6 +39,25 @@ func TestTableNumbersLikeAMap(t *testing.T) {
 	require.EqualValues(t, length+Overhead*len(want), table.Bytes())
 	for key, n := range want {
 		require.Equal(t, key, string(table.Key(n)))
+	}
+}
+
+// A page that grew would copy its keys, and leave room that Bytes does not tell.
+func TestLongKeysAreWrittenOnce(t *testing.T) {
+	for _, size := range []int{100, 1000, 70_000} {
+		var table Table
+		key := make([]byte, size)
+		first := &table.Key(table.Number(key))[0]
+		for i := 1; table.Bytes() < 4<<20; i++ {
+			binary.BigEndian.PutUint32(key, uint32(i))
+			table.Number(key)
+		}
+		require.Same(t, first, &table.Key(0)[0])
+		room := 0
+		for _, page := range table.pages {
+			room += cap(page)
+		}
+		require.Less(t, int64(room), table.Bytes()*5/4, "keys of %d bytes", size)
 	}
 }
 

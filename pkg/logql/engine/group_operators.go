@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -19,7 +20,8 @@ import (
 var flatGroupsSwitch = shortcut.NewSwitch("flat-groups")
 
 // labelledBytes is about what a group takes as a column of a matrix, besides its labels.
-const labelledBytes = 160
+// joinedLabelledBytes replaces it for the groups of parts, so that they count no more than if they had come as series.
+const labelledBytes, joinedLabelledBytes = 160, 32
 
 // yieldsGroups reports whether the result of a scan is Groups, and not a matrix.
 func (s *scan) yieldsGroups(req *MetricRequest) bool {
@@ -29,26 +31,27 @@ func (s *scan) yieldsGroups(req *MetricRequest) bool {
 // groups is evaluate for a scan that yieldsGroups. The result takes over the keys of the set.
 func (s *scan) groups(set *seriesSet, withRests bool) (*Groups, error) {
 	cpu, keys := s.q.cpu, set.keys // A pointer to the keys would keep the worker and its cells in memory.
-	g := &Groups{Names: s.plan.pipe.GroupNames(), Keys: &keys, Values: make([]float64, set.len)}
+	g := &Groups{Names: s.plan.pipe.GroupNames(), Keys: &keys, Values: make([]float64, 0, set.len)}
 	sums, hasRests := set.store.(*cellStore[Sum])
 	hasRests = hasRests && withRests && s.plan.per == 1
-	var empty []bool // nil if all series have a value
+	var empty []int // the series without a value, which are rare
 	for n := 0; n < set.len && cpu.Work(valueCost); n++ {
-		v, ok := set.store.value(cpu, n)
-		switch {
+		switch v, ok := set.store.value(cpu, n); {
 		case !ok:
-			if empty == nil {
-				empty = make([]bool, set.len)
-			}
-			empty[n] = true
+			empty = append(empty, n)
 		case hasRests:
-			g.setSum(n, Sum{v, rests.value(sums.cells.At(n).cell)})
+			g.setSum(len(g.Values), Sum{v, rests.value(sums.cells.At(n).cell)})
 		default:
-			g.Values[n] = v / s.plan.per
+			g.Values = append(g.Values, v/s.plan.per)
 		}
 	}
 	if empty != nil {
-		g = g.subset(cpu, numbersWhere(cpu, set.len, func(n int) bool { return !empty[n] }))
+		g.Keys = &keytable.Table{}
+		for n := 0; n < set.len && cpu.Work(seriesCost); n++ {
+			if _, isEmpty := slices.BinarySearch(empty, n); !isEmpty {
+				g.Keys.Number(keys.Key(n))
+			}
+		}
 	}
 	return g, cmp.Or(cpu.Err(), s.q.acct.hold(g.Bytes()-set.bytes()))
 }
@@ -63,16 +66,19 @@ func numbersWhere(cpu *cpupool.Slot, count int, test func(n int) bool) (numbers 
 	return numbers
 }
 
-// keep returns some of the groups.
+// keep returns some of the groups, which share their keys with g.
 func (e *evaluation) keep(g *Groups, numbers []int) (operand, error) {
-	size := int64(0)
-	for _, n := range numbers {
-		size += int64(len(g.Keys.Key(n))) + keytable.Overhead + floatBytes
-	}
-	if err := e.q.acct.hold(size); err != nil {
+	const numberBytes = 8
+	if err := e.q.acct.hold((floatBytes + numberBytes) * int64(len(numbers))); err != nil {
 		return operand{}, err
 	}
-	return operand{groups: g.subset(e.q.cpu, numbers)}, e.q.cpu.Err()
+	out := &Groups{Names: g.Names, Keys: g.Keys, Values: make([]float64, 0, len(numbers))}
+	out.chosen = make([]int, len(numbers))
+	for i, n := range numbers {
+		out.chosen[i] = g.keyNumber(n)
+		out.setSum(i, g.sum(n))
+	}
+	return operand{groups: out}, e.q.cpu.Err()
 }
 
 // bestGroups is topK for groups, without a grouping.
@@ -115,7 +121,7 @@ func (e *evaluation) operateOnGroups(
 	for n := 0; n < len(values) && cpu.Work(valueCost); n++ {
 		values[n], _ = calculate(n)
 	}
-	return operand{groups: &Groups{Names: g.Names, Keys: g.Keys, Values: values}}, cpu.Err()
+	return operand{groups: &Groups{Names: g.Names, Keys: g.Keys, Values: values, chosen: g.chosen}}, cpu.Err()
 }
 
 // valueOfGroups is value for groups.
@@ -126,7 +132,7 @@ func (e *evaluation) valueOfGroups(expr syntax.SampleExpr, g *Groups) (_ Value, 
 		if o, err = e.keep(g, cpupool.First(e.q.cpu, len(g.Values), limit+1, g.compareLabels)); err != nil {
 			return nil, err
 		}
-	} else if e.req.Groups {
+	} else if e.req.Groups && g.chosen == nil {
 		e.q.acct.returned += int64(len(g.Values))
 		return g, nil
 	}
@@ -142,10 +148,19 @@ func (e *evaluation) withLabels(o operand) (operand, error) {
 	if g == nil {
 		return o, nil
 	}
-	if m := e.labelled[g]; m != nil {
-		return operand{matrix: m.clone()}, nil
+	known := e.labelled[g.Keys]
+	if known == nil {
+		known = &keyLabels{pages: make([]*[labelPage]labels.Labels, g.Keys.Len()/labelPage+1)}
+		e.labelled[g.Keys] = known
 	}
-	if err := e.q.acct.hold(labelledBytes * int64(len(g.Values))); err != nil {
+	// A key counts once. Until the keys are read, any that is not counted yet may be among them.
+	fresh := min(len(g.Values), g.Keys.Len()-known.counted)
+	known.counted += fresh
+	bytesEach := labelledBytes
+	if len(e.req.PrecomputedGroups) > 0 {
+		bytesEach = joinedLabelledBytes
+	}
+	if err := e.q.acct.hold(int64(bytesEach * fresh)); err != nil {
 		return operand{}, err
 	}
 
@@ -155,12 +170,34 @@ func (e *evaluation) withLabels(o operand) (operand, error) {
 	var builder labels.ScratchBuilder
 	for n := 0; n < len(columns) && cpu.Work(costOfSeries(1)); n++ {
 		has[n] = true
-		columns[n] = matrixColumn{labels: g.labels(&builder, n), values: g.Values[n : n+1], has: has[n : n+1]}
+		columns[n] = matrixColumn{labels: known.of(&builder, g, n), values: g.Values[n : n+1], has: has[n : n+1]}
 		if len(g.Rests) > 0 {
 			columns[n].rests = g.Rests[n : n+1]
 		}
 		m.columns = append(m.columns, &columns[n])
 	}
-	e.labelled[g] = m
-	return operand{matrix: m.clone()}, cpu.Err()
+	return operand{matrix: m}, cpu.Err()
+}
+
+// keyLabels caches the labels of the keys of a table, for all groups that share the table. It has pages because often
+// only a few of millions of keys need labels.
+type keyLabels struct {
+	pages []*[labelPage]labels.Labels
+	// counted is the number of keys whose labels the query's account has counted.
+	counted int
+}
+
+const labelPage = 16
+
+// of returns the labels of group n. It reuses the memory of the builder.
+func (k *keyLabels) of(b *labels.ScratchBuilder, g *Groups, n int) labels.Labels {
+	key := g.keyNumber(n)
+	if k.pages[key/labelPage] == nil {
+		k.pages[key/labelPage] = new([labelPage]labels.Labels)
+	}
+	l := &k.pages[key/labelPage][key%labelPage]
+	if l.IsEmpty() {
+		*l = g.labels(b, n)
+	}
+	return *l
 }

@@ -8,6 +8,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/internal/keytable"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )
 
@@ -21,6 +22,17 @@ type Groups struct {
 	Values []float64
 	// Rests are as in Series: one for each value, or none if all are zero.
 	Rests []float64
+	// chosen, unless it is nil, has the number of each group's key: the groups are some of those that Keys has. Such
+	// groups stay in the engine, so that no result keeps more keys in memory than its own.
+	chosen []int
+}
+
+// keyNumber returns the number of the key of group n.
+func (g *Groups) keyNumber(n int) int {
+	if g.chosen == nil {
+		return n
+	}
+	return g.chosen[n]
 }
 
 // Type implements Value.
@@ -70,21 +82,13 @@ func (g *Groups) setSum(n int, v Sum) {
 
 // labels returns the labels of group n. It reuses the memory of the builder.
 func (g *Groups) labels(b *labels.ScratchBuilder, n int) labels.Labels {
-	b.Reset()
-	key := g.Keys.Key(n)
-	for _, name := range g.Names {
-		var value []byte
-		if value, key = keytable.CutValue(key); len(value) > 0 {
-			b.Add(model.LabelText(name), model.LabelText(string(value)))
-		}
-	}
-	return b.Labels()
+	return pipeline.LabelsOfKey(b, g.Names, g.Keys.Key(g.keyNumber(n)))
 }
 
 // compareLabels orders two groups as labels.Compare orders their labels.
 func (g *Groups) compareLabels(m, n int) int {
 	hasLabel := func(key []byte) bool { return slices.ContainsFunc(key, func(b byte) bool { return b != 0 }) }
-	a, b := g.Keys.Key(m), g.Keys.Key(n)
+	a, b := g.Keys.Key(g.keyNumber(m)), g.Keys.Key(g.keyNumber(n))
 	for range g.Names {
 		var x, y []byte
 		x, a = keytable.CutValue(a)
@@ -100,14 +104,6 @@ func (g *Groups) compareLabels(m, n int) int {
 	return 0
 }
 
-// subset returns a copy of some of the groups. The caller must check cpu.Err.
-func (g *Groups) subset(cpu *cpupool.Slot, numbers []int) *Groups {
-	out := &Groups{Names: g.Names, Keys: &keytable.Table{}, Values: make([]float64, 0, len(numbers))}
-	appendKey := func(dst []byte, i int) []byte { return append(dst, g.Keys.Key(numbers[i])...) }
-	out.Keys.Numbers(cpu, len(numbers), appendKey, func(i, n int) { out.setSum(n, g.sum(numbers[i])) })
-	return out
-}
-
 // Vector returns the groups as series in any order, at a time in nanoseconds. The caller must check cpu.Err.
 func (g *Groups) Vector(cpu *cpupool.Slot, at int64) Vector {
 	out := make(Vector, 0, len(g.Values))
@@ -120,7 +116,7 @@ func (g *Groups) Vector(cpu *cpupool.Slot, at int64) Vector {
 	return out
 }
 
-// JoinGroups is Join and Finish for parts with equal names. It adds the other parts to the first one, and returns
+// JoinGroups is Join and Finish for parts with equal names. It moves the other parts into the first one, and returns
 // that. The caller must check cpu.Err.
 func (l *Subexpr) JoinGroups(cpu *cpupool.Slot, parts []*Groups) *Groups {
 	joined := parts[0]
@@ -133,6 +129,7 @@ func (l *Subexpr) JoinGroups(cpu *cpupool.Slot, parts []*Groups) *Groups {
 			}
 			joined.setSum(n, v)
 		})
+		*part.Keys = keytable.Table{} // The keys of all parts would otherwise be in memory twice.
 	}
 	for n := range joined.Values {
 		joined.Values[n] /= l.Per

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -74,6 +75,44 @@ func TestOnlySurvivorsGetLabels(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	require.Less(t, int64(after.HeapAlloc)-int64(before.HeapAlloc), res.Value.(*engine.Groups).Bytes()*5/4)
 	runtime.KeepAlive(src)
+}
+
+// TestALongKeyCountsOnce gives queries the memory of each key and of a series for it, however often they use the key.
+func TestALongKeyCountsOnce(t *testing.T) {
+	testshort.SkipMeasurement(t)
+	const users, keyBytes, seriesBytes = 2000, 4000, 300
+	src := enginetest.New(enginetest.Options{BlockEntries: 50})
+	for i := range users {
+		line := fmt.Sprintf(`{"user":"%0*d"}`, keyBytes, i)
+		src.Add(labels.FromStrings("app", "api"), model.Entry{Timestamp: benchStart + 1 + int64(i), Line: line})
+	}
+	run := func(text string, bytesEach int64) (value engine.Value, allocated uint64, err error) {
+		req := overTheHour(t, strings.ReplaceAll(text, "X", linesByUser))
+		// Several workers would copy a varying share of the keys when they are merged.
+		lim := engine.Limits{Memory: holding(users * bytesEach), MaxParallelism: 1}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		res, err := new(engine.Engine).Run(t.Context(), src, req, lim)
+		runtime.ReadMemStats(&after)
+		return res.Value, after.TotalAlloc - before.TotalAlloc, err
+	}
+	_, _, err := run("count(X)", keyBytes) // This run seals the chunks.
+	require.ErrorIs(t, err, engine.ErrMaxMemory)
+	_, once, err := run("count(X)", keyBytes+seriesBytes)
+	require.NoError(t, err)
+	for text, want := range map[string]float64{
+		"count(X > 0)":            users,
+		"count(X * 60 > 0 < 100)": users,
+		"count(topk(1500, X))":    1500,
+		"count(X > 0) + count(X < 5) + count(X * 2) + count(X * 3)": 4 * users,
+	} {
+		value, allocated, err := run(text, keyBytes+seriesBytes)
+		require.NoError(t, err, text)
+		require.Equal(t, want, value.(engine.Vector)[0].Points[0].V, text)
+		require.Less(t, allocated, once+users*keyBytes, "a further copy of the keys is not counted: %s", text)
+		_, _, err = run(text, keyBytes)
+		require.ErrorIs(t, err, engine.ErrMaxMemory, text)
+	}
 }
 
 // BenchmarkManyGroups asks about 100,000 requests of about 60,000 users, from their lines and from columns.

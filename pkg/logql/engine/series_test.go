@@ -53,8 +53,8 @@ func TestMergesEndWithTheirQuery(t *testing.T) {
 	}), 5)
 
 	series, names := Vector(seriesOfOnePoint(n)), []string{"a"}
-	part := GroupsOf(nil, series, names)
 	require.Greater(t, checksOf(t, func(ctx context.Context) error {
+		part := GroupsOf(nil, series, names) // The join empties it.
 		cpu := cpupool.NewSlot(ctx)
 		joined := (&Subexpr{Combine: CombineSum, Per: 1}).JoinGroups(cpu, []*Groups{GroupsOf(nil, nil, names), part})
 		require.Equal(t, cpu.Err() == nil, len(joined.Values) == n)

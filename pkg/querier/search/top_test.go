@@ -110,6 +110,25 @@ func TestTableCountsItsMemory(t *testing.T) {
 	require.NoError(t, run("* | stats count() by user", 200))
 }
 
+func TestTableCountsALongValueOnce(t *testing.T) {
+	const users, valueBytes = 500, 1000
+	s := newStore(t, inBucket)
+	for i := range users {
+		s.add(serviceStream("api"), fmt.Sprintf("user=u%0*d", valueBytes, i))
+	}
+	run := func(bytesEach int64) (Result, error) {
+		limited := *s
+		limited.ctx = membudget.With(s.ctx, membudget.New(1<<30, users*bytesEach).Open())
+		table, _, err := limited.piped(unlimited{s.querier}, "* | stats count() by user")
+		return table, err
+	}
+	table, err := run(valueBytes + 200)
+	require.NoError(t, err)
+	require.Len(t, table.Rows, users)
+	_, err = run(valueBytes)
+	require.ErrorIs(t, err, engine.ErrMaxMemory)
+}
+
 // unlimited is a querier whose queries do not count against the memory of the request.
 type unlimited struct{ *querier.Querier }
 
