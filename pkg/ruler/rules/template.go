@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
-	"sync"
 	texttemplate "text/template"
 	"time"
 
@@ -46,7 +45,7 @@ func parseTemplate(alert, text string, funcs texttemplate.FuncMap) error {
 // expander expands the templates of one alert.
 type expander struct {
 	name     string
-	data     func() any
+	data     any
 	now      model.Time
 	query    template.QueryFunc
 	external *url.URL
@@ -54,9 +53,7 @@ type expander struct {
 }
 
 func newExpander(alert string, s Sample, opts *Options, ts time.Time, query QueryFunc) *expander {
-	data := sync.OnceValue(func() any {
-		return template.AlertTemplateData(s.Labels.Map(), opts.ExternalLabels.Map(), opts.ExternalURL.String(), promql.Sample{F: s.Value})
-	})
+	data := template.AlertTemplateData(s.Labels.Map(), opts.ExternalLabels.Map(), opts.ExternalURL.String(), promql.Sample{F: s.Value})
 	return &expander{
 		name: "__alert_" + alert, data: data, now: model.TimeFromUnixNano(ts.UnixNano()), external: opts.ExternalURL,
 		query: func(ctx context.Context, text string, ts time.Time) (promql.Vector, error) {
@@ -78,7 +75,7 @@ func (e *expander) expand(ctx context.Context, text string) (string, error) {
 	if !IsTemplate(text) { // Most labels are plain, and a replay expands them at each step.
 		return text, nil
 	}
-	expander := template.NewTemplateExpander(ctx, metered(e.name, templateVariables+text), e.name, e.data(), e.now, e.query, e.external, nil)
+	expander := template.NewTemplateExpander(ctx, metered(e.name, templateVariables+text), e.name, e.data, e.now, e.query, e.external, nil)
 	expander.Funcs(new(templateMeter).funcs())
 	expander.Funcs(e.lineFuncs(ctx))
 	out, err := expander.Expand()
