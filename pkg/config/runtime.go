@@ -234,7 +234,7 @@ func readOverrides(file string, text []byte, defaults limits.Limits, tenants map
 	}
 	var out overridesFile
 	d.document(text, reflect.ValueOf(&out).Elem(), runtimeKeys)
-	if err := mainFile(file, d.errs); err != nil {
+	if err := mainFile(d.errs); err != nil {
 		return nil, err
 	}
 	add := collect(&d.errs, &positions{file: file, set: d.set})
@@ -291,7 +291,7 @@ func noteGivenLimits(l *limits.Limits, prefix string, set map[string]position) {
 }
 
 // mainFile returns an error if the unknown keys of a runtime file are blocks of the main configuration file.
-func mainFile(file string, errs Errors) error {
+func mainFile(errs Errors) error {
 	for _, f := range blocks.Fields(reflect.TypeFor[Config]()) {
 		if i := slices.IndexFunc(errs, func(e *Error) bool { return e.Path == f.Name }); i >= 0 {
 			return &Error{At: errs[i].At, Path: f.Name, Message: "this key belongs in the main configuration file: a " +

@@ -17,9 +17,8 @@ const (
 )
 
 const (
-	indexPathPrefix = "index/"
-	indexPrefix     = "index_"
-	day             = 24 * time.Hour
+	indexPrefix = "index_"
+	day         = 24 * time.Hour
 )
 
 // Schema is the block `schema_config`: the schema of each period.
@@ -55,11 +54,6 @@ func (s Schema) At(t time.Time) *Period {
 		}
 	}
 	return nil
-}
-
-// Has reports whether a period uses an index store.
-func (s Schema) Has(store string) bool {
-	return slices.ContainsFunc(s.Configs, func(p Period) bool { return p.Store == store })
 }
 
 // validate reports invalid periods, with which logs would not be found.
