@@ -106,7 +106,6 @@ func readMeta(page []byte) (meta, error) {
 // not read beyond its entries.
 const (
 	sumMagic = "LSUM"
-	sumSize  = len(sumMagic) + 4
 	// lastBuilt is the greatest transaction ID in the files of a Builder. bbolt increments it with each write.
 	lastBuilt = 1
 )

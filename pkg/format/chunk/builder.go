@@ -145,10 +145,6 @@ func (b *Builder) Entries() int { return b.entries + b.head.entries }
 // Size returns the number of uncompressed bytes in the chunk.
 func (b *Builder) Size() int { return b.size + b.head.size }
 
-// Stored returns the approximate size of the chunk object if it were written now: compressed blocks count with their
-// compressed size, others in full. The caller compares it with its target size.
-func (b *Builder) Stored() int { return b.bytes + len(b.head.buf) }
-
 // Memory returns the number of bytes that the builder holds.
 func (b *Builder) Memory() int {
 	const block, self = 160, 256
