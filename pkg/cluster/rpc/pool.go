@@ -62,9 +62,6 @@ func NewPool(cfg Config, self string, local *Server, reg prometheus.Registerer, 
 // OnBack must be called before Run, and fn must not block.
 func (p *Pool) OnBack(fn func()) { p.back = fn }
 
-// Self returns the address of this member.
-func (p *Pool) Self() string { return p.self }
-
 // peer is the pool's state of a member.
 type peer struct {
 	addr  string
