@@ -45,9 +45,8 @@ type plan struct {
 	tenants []string
 	// nextExpiry is when the next chunk expires that is kept now, in milliseconds.
 	nextExpiry int64
-	// count is the number of chunk rows that are removed, by reason; kept is the number of the others.
+	// count is the number of chunk rows that are removed, by reason.
 	count map[reason]int
-	kept  int
 	// horizon covers the chunks that retention removes.
 	horizon leader.Horizon
 }
@@ -309,7 +308,6 @@ func (p *plan) countChunks() error {
 			return nil
 		}
 		stays++
-		p.kept++
 		if cutoff := p.cutoff(id).For(name); cutoff != retention.Never {
 			// The chunk expires when the cutoff has moved past its end.
 			p.nextExpiry = min(p.nextExpiry, p.expiry.at.UnixMilli()+name.Through-cutoff+1)

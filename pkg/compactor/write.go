@@ -70,7 +70,7 @@ func writeGroup(o *openTable, u *compactionGroup, p *plan, number int, removed *
 	if err := b.Bucket(boltindex.SharedBucket); err != nil {
 		return nil, err
 	}
-	w := &groupWriter{o: o, p: p, b: b, removed: removed, out: out}
+	w := &groupWriter{o: o, p: p, b: b, removed: removed}
 	if p != nil {
 		w.added = p.added
 	}
@@ -91,7 +91,6 @@ type groupWriter struct {
 	p       *plan
 	b       *boltindex.Builder
 	removed *removals
-	out     *output
 	added   []schema.Row
 	// names counts the rows of label names.
 	names int
