@@ -96,9 +96,6 @@ func newS3Client(cfg S3Config, t s3Endpoint, logger *slog.Logger) (*s3.Client, *
 		}
 		o.UsePathStyle = t.pathStyle
 		o.EndpointOptions.DisableHTTPS = t.insecure
-		if cfg.DualStack {
-			o.EndpointOptions.UseDualStackEndpoint = aws.DualStackEndpointStateEnabled
-		}
 		// Retried does this, and retries damaged bodies too. Many stores do not support the SDK's newer checksums.
 		o.Retryer = aws.NopRetryer{}
 		o.HTTPSignerV4 = plainSigner{v4.NewSigner(func(so *v4.SignerOptions) { so.DisableURIPathEscaping = true })}

@@ -49,9 +49,6 @@ type S3Config struct {
 	// ForcePathStyle is `s3forcepathstyle` if the key is given. By default it is on for all hosts but AWS's and those
 	// that refuse it.
 	ForcePathStyle *bool
-	// DualStack is the opposite of `disable_dualstack` if that key is given as false. Unlike Loki 3 we do not use AWS's
-	// dual-stack names by default, which private networks often cannot reach.
-	DualStack bool
 	// StallTimeout ends an attempt in which no byte moves for so long, 0 never. Loki has no such key.
 	StallTimeout time.Duration
 }
