@@ -109,3 +109,7 @@ func TestFormatDuration(t *testing.T) {
 	f(time.Microsecond, "1µs")
 	f(-time.Second, "-1s")
 }
+
+func TestParseList(t *testing.T) {
+	require.Equal(t, []string{"http://a", "http://b"}, ParseList(" http://a, http://b,"))
+}

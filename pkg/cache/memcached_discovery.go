@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 
+	"logstore/internal/blocks"
 	"logstore/internal/dnsname"
 )
 
@@ -29,13 +29,7 @@ func (c MemcachedConfig) names() []string {
 	if c.Host != "" {
 		return []string{c.Host}
 	}
-	var out []string
-	for name := range strings.SplitSeq(c.Addresses, ",") {
-		if name = strings.TrimSpace(name); name != "" {
-			out = append(out, name)
-		}
-	}
-	return out
+	return blocks.ParseList(c.Addresses)
 }
 
 // lookUp returns the addresses of the names, sorted and each once, and the errors of names that have none.

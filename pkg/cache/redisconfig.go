@@ -10,6 +10,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"logstore/internal/blocks"
 )
 
 // RedisConfig describes a Redis server, a sentinel group or a cluster.
@@ -85,10 +87,7 @@ func (c RedisConfig) options() (*redis.UniversalOptions, error) {
 	if c.TLS {
 		o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
-	for endpoint := range strings.SplitSeq(c.Endpoint, ",") {
-		if endpoint = strings.TrimSpace(endpoint); endpoint == "" {
-			continue
-		}
+	for _, endpoint := range blocks.ParseList(c.Endpoint) {
 		if !strings.Contains(endpoint, "://") {
 			o.Addrs = append(o.Addrs, withPort(endpoint))
 			continue

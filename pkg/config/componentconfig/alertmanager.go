@@ -7,6 +7,7 @@ import (
 	"maps"
 	"strings"
 
+	"logstore/internal/blocks"
 	"logstore/internal/httpclient"
 	"logstore/pkg/config"
 	"logstore/pkg/limits"
@@ -39,7 +40,7 @@ func (s *Settings) AlertmanagerOf(tenant string, lim *limits.Limits) (alertmanag
 		}
 	}
 	c := alertmanager.DefaultConfig
-	c.URLs, c.Discovery = alertmanager.SplitURLs(own.AlertmanagerURL), own.Discovery
+	c.URLs, c.Discovery = blocks.ParseList(own.AlertmanagerURL), own.Discovery
 	override(&c.RefreshInterval, own.RefreshInterval)
 	override(&c.QueueCapacity, own.NotificationQueueCapacity)
 	override(&c.Timeout, own.NotificationTimeout)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/internal/blocks"
 	"logstore/internal/membudget"
 	"logstore/pkg/config"
 	"logstore/pkg/format/schema"
@@ -168,7 +169,7 @@ func S3(c config.S3) cloud.S3Config {
 	s := cloud.DefaultS3Config()
 	s.URL, s.S3Keys = c.S3, c.S3Keys
 	if c.BucketNames != "" {
-		s.BucketNames = cloud.SplitBucketNames(c.BucketNames)
+		s.BucketNames = blocks.ParseList(c.BucketNames)
 	}
 	if c.S3ForcePathStyle {
 		pathStyle := true

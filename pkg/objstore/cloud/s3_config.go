@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
@@ -134,14 +133,3 @@ func (secretive) Format(w fmt.State, _ rune) { _, _ = io.WriteString(w, redact.H
 
 // MarshalText implements encoding.TextMarshaler, for logs and JSON.
 func (secretive) MarshalText() ([]byte, error) { return []byte(redact.Hidden), nil }
-
-// SplitBucketNames splits the value of `bucketnames` at its commas.
-func SplitBucketNames(names string) []string {
-	var buckets []string
-	for name := range strings.SplitSeq(names, ",") {
-		if name = strings.TrimSpace(name); name != "" {
-			buckets = append(buckets, name)
-		}
-	}
-	return buckets
-}

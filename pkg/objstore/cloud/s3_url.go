@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"logstore/internal/blocks"
 )
 
 // S3URL is a parsed URL of the form s3://key:secret@host:port/bucket.
@@ -70,7 +72,7 @@ func ParseS3URL(raw string) (S3URL, error) {
 	} else {
 		u.Host = host
 	}
-	u.Buckets = SplitBucketNames(strings.TrimSuffix(path, "/"))
+	u.Buckets = blocks.ParseList(strings.TrimSuffix(path, "/"))
 	if err := checkBuckets(u.Buckets); err != nil {
 		return u, fmt.Errorf("%w: %w", ErrBadS3URL, err)
 	}

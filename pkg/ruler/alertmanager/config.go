@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -60,15 +59,4 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("invalid Alertmanager client settings: %w", err)
 	}
 	return nil
-}
-
-// SplitURLs splits a comma-separated list of addresses.
-func SplitURLs(list string) []string {
-	var out []string
-	for u := range strings.SplitSeq(list, ",") {
-		if u = strings.TrimSpace(u); u != "" {
-			out = append(out, u)
-		}
-	}
-	return out
 }

@@ -316,5 +316,4 @@ func TestConfig(t *testing.T) {
 		require.Error(t, err, u)
 		require.NotContains(t, err.Error(), "am:")
 	}
-	require.Equal(t, []string{"http://a", "http://b"}, SplitURLs(" http://a, http://b,"))
 }
