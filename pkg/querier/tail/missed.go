@@ -149,7 +149,7 @@ func (t *tail) showMissed(ctx context.Context, id string, streams engine.Streams
 	found, oldest := 0, int64(math.MaxInt64)
 	for i := range streams {
 		t.mu.Lock()
-		of := t.streamLocked(id, &writeapi.Stream{Labels: streams[i].Labels, Text: textOf(streams[i].Labels)})
+		of := t.streamLocked(id, &writeapi.Stream{Labels: streams[i].Labels, Text: writeapi.Text(streams[i].Labels)})
 		t.mu.Unlock()
 		for j := range streams[i].Entries {
 			e := &streams[i].Entries[j]
@@ -186,11 +186,4 @@ func (t *tail) showMissed(ctx context.Context, id string, streams engine.Streams
 		t.dropLocked(t.named(), oldest) // there may be more before it
 	}
 	return limit, nil
-}
-
-// textOf returns labels as pushes have them.
-func textOf(l labels.Labels) string {
-	list := make([]labels.Label, 0, l.Len())
-	l.Range(func(l labels.Label) { list = append(list, l) })
-	return string(wire.AppendLabels(nil, list))
 }
