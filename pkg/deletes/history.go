@@ -96,23 +96,17 @@ func (h *History) Spares(stream labels.Labels, ref model.ChunkRef, c *chunk.Chun
 		return len(h.filters().overlapping(first, last, time.Now())) == 0
 	}
 	filters := h.filters().forStream(stream, first, last, time.Now())
-	if len(filters) > maxTestedRequests || len(filters) > 0 && NewMatcher(filters, stream).mayMatchIn(c) {
+	if len(filters) > maxTestedRequests || len(filters) > 0 && NewMatcher(filters, stream).MayMatchIn(c) {
 		return false
 	}
 	h.spared.add(ref, h.digest)
 	return true
 }
 
-// mayMatchIn reports whether a chunk has an entry that matches or cannot be read.
-func (m *Matcher) mayMatchIn(c *chunk.Chunk) bool {
-	it := chunk.Iterate(c)
-	defer it.Close()
-	for it.Next() {
-		if m.Match(it.Timestamp(), it.Line(), it.Metadata()) {
-			return true
-		}
-	}
-	return it.Err() != nil
+// MayMatchIn reports whether a chunk has an entry that matches or cannot be read.
+func (m *Matcher) MayMatchIn(c *chunk.Chunk) bool {
+	found, err := hasMatch(m, c)
+	return found || err != nil
 }
 
 // sparedChunks has chunks with the digest of the last History that spared them.

@@ -65,12 +65,5 @@ func (p processedParts) mayConcern(ref model.ChunkRef, opened *chunk.Chunk) bool
 		return len(filters) > 0
 	}
 	// A copy without a matching line may be the only one that is left of a lost chunk.
-	matcher, it := deletes.NewMatcher(filters, opened.Labels), chunk.Iterate(opened)
-	defer it.Close()
-	for it.Next() {
-		if matcher.Match(it.Timestamp(), it.Line(), it.Metadata()) {
-			return true
-		}
-	}
-	return it.Err() != nil
+	return deletes.NewMatcher(filters, opened.Labels).MayMatchIn(opened)
 }
