@@ -197,8 +197,11 @@ func (r *replay) report(fired []rules.FiredAlert) {
 		r.out.Summary = fmt.Sprintf("It would not have fired in %s.", day)
 		return
 	}
-	r.out.Summary = fmt.Sprintf("It would have fired %s in %s, last at %s.",
-		english.Plural(len(fired), "time"), day, r.when(fired[len(fired)-1].From.UnixNano()))
+	times := "once in " + day + ","
+	if len(fired) > 1 {
+		times = english.Plural(len(fired), "time") + " in " + day + ", last"
+	}
+	r.out.Summary = fmt.Sprintf("It would have fired %s at %s.", times, r.when(fired[len(fired)-1].From.UnixNano()))
 	r.out.Firings = fired[max(0, len(fired)-maxFirings):]
 	if len(fired) > maxFirings {
 		r.fact("Only the last %d of %d firings are listed.", maxFirings, len(fired))
