@@ -22,7 +22,7 @@ import (
 const (
 	// maxFirings is the most firings that an audit lists.
 	maxFirings = 1000
-	// stepsAtOnce is the number of steps of one query.
+	// stepsAtOnce is the number of steps of one query. A day of minutes takes four queries.
 	stepsAtOnce = 361
 )
 
@@ -46,15 +46,15 @@ type replayed struct {
 
 func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr) *replay {
 	interval := cmp.Or(time.Duration(rule.Group.Interval), rule.Options.DefaultInterval)
-	least := max(time.Millisecond, replayedTime/querier.MaxPoints)
-	step := interval * (least/interval + 1)
+	const leastStep = replayedTime / querier.MaxPoints
+	step := interval * (leastStep/interval + 1)
 	if step != interval {
 		a.fact("A day has too many evaluations, so the rule was replayed every %s instead of every %s.", step, interval)
 	}
 	// A window that max_query_lookback hides in part would see too few lines, and so would a step in the future.
 	earliest := a.interval.End - int64(replayedTime)
-	for _, r := range rangesIn(expr) {
-		if !a.sees(auditedTime) {
+	if !a.sees(auditedTime) {
+		for _, r := range rangesIn(expr) {
 			earliest = max(earliest, a.interval.Start+int64(r.Range+r.Offset))
 		}
 	}

@@ -107,7 +107,9 @@ export function RuleRows({ rule, namespace, group, index, found, children }: Pro
       </tr>
       {test.answers && under(test.answers)}
       {rule.lastError && under(rule.lastError, 'why')}
-      {rule.lastError && rule.state === 'firing' && under('Its alerts keep firing if the query fails or data is missing.')}
+      {rule.lastError &&
+        rule.state === 'firing' &&
+        under('Its alerts keep firing if the query fails or data is missing.')}
       {missed.length > 0 && under(<div class="history">Not delivered: {missed.map(incidentLink)}</div>, 'doubt')}
       {rule.warning && under(`Warning: ${rule.warning}.`, 'doubt')}
       {found?.warnings.map((warning) => under(warning, 'doubt'))}
