@@ -100,7 +100,8 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 	for i := 0; encoded == nil && i < len(olderVersions); i++ {
 		encoded = b.Outlines(olderVersions[i])
 		marked = i == 0
-		out.stale = encoded != nil && b.MayContain(misreadLines)
+		// Blocks with the oldest versions may have no keys of words in their filter, and would all be read.
+		out.stale = marked && encoded != nil && b.MayContain(misreadLines)
 	}
 	if !c.DecodeValues(encoded) {
 		return blockOutline{}
@@ -128,10 +129,11 @@ func mayJoinValues(b *skipindex.Block) bool {
 }
 
 // misreadLines holds for each block with a line whose status is wrong in outlines up to version 3. Such a line is a
-// request of ASP.NET Core, or has one of Squid's hierarchy codes. TCP_MISS stands for the codes with a prefix.
+// request of ASP.NET Core, or has one of Squid's hierarchy codes. Each code adds false positives, so TCP_MISS
+// stands for those with a prefix, and for those of a peer that has reported a hit.
 var misreadLines = func() []skipindex.Predicate {
 	const squid = `HIER_NONE HIER_DIRECT NONE DIRECT ORIGINAL_DST PINNED CARP STANDBY_POOL SOURCE_FASTEST TCP_MISS
-		PARENT_HIT SIBLING_HIT CD_PARENT_HIT CD_SIBLING_HIT DEFAULT_PARENT SINGLE_PARENT FIRSTUP_PARENT ANY_OLD_PARENT
+		DEFAULT_PARENT SINGLE_PARENT FIRSTUP_PARENT ANY_OLD_PARENT
 		FIRST_PARENT_MISS CLOSEST_PARENT_MISS CLOSEST_PARENT CLOSEST_DIRECT NO_DIRECT_FAIL ROUNDROBIN_PARENT
 		USERHASH_PARENT SOURCEHASH_PARENT`
 	either := skipindex.Predicate{

@@ -74,23 +74,22 @@ func TestOlderOutlinesOfMisreadLines(t *testing.T) {
 	require.NoError(t, err)
 	stream := labels.FromStrings("app", "a")
 
-	for _, version := range olderVersions {
-		for line, stored := range map[string]string{
-			"1.1 4 ::1 TCP_MISS/502 18265 GET http://a/b - HIER_DIRECT/::1 -":                "t",
-			"1.1 4 ::1 TCP_REFRESH_FAIL_ERR/502 404 GET http://a/b - FIRSTUP_PARENT/p -":     "t404",
-			"Request finished HTTP/2 POST http://a/b - 301 - 502 - - 2ms":                    "t301",
-			`{"log":"Request finished HTTP/2 POST http://a/b text/plain 301 - 502 - - 2ms"}`: "j301",
-		} {
-			block := blockWithOutlines(batchOfLines(line), version, column.AppendConstant(nil, stored, 1))
-			require.True(t, filter.MayMatch(nil, stream, block), line)
-			require.True(t, filter.columns.KeyParts([]skipindex.Block{*block}).Has(skipindex.Wanted(misreadLines)))
-		}
-
-		// Other blocks are still ruled out by their outlines.
-		block := blockWithOutlines(batchOfLines("GET /a 200 502"), version, column.AppendConstant(nil, "t200", 1))
-		require.False(t, filter.MayMatch(nil, stream, block))
-		require.Zero(t, filter.columns.KeyParts([]skipindex.Block{*block}))
+	const version = "3"
+	for line, stored := range map[string]string{
+		"1.1 4 ::1 TCP_MISS/502 18265 GET http://a/b - HIER_DIRECT/::1 -":                "t",
+		"1.1 4 ::1 TCP_REFRESH_FAIL_ERR/502 404 GET http://a/b - FIRSTUP_PARENT/p -":     "t404",
+		"Request finished HTTP/2 POST http://a/b - 301 - 502 - - 2ms":                    "t301",
+		`{"log":"Request finished HTTP/2 POST http://a/b text/plain 301 - 502 - - 2ms"}`: "j301",
+	} {
+		block := blockWithOutlines(batchOfLines(line), version, column.AppendConstant(nil, stored, 1))
+		require.True(t, filter.MayMatch(nil, stream, block), line)
+		require.True(t, filter.columns.KeyParts([]skipindex.Block{*block}).Has(skipindex.Wanted(misreadLines)))
 	}
+
+	// Other blocks are still ruled out by their outlines.
+	block := blockWithOutlines(batchOfLines("GET /a 200 502"), version, column.AppendConstant(nil, "t200", 1))
+	require.False(t, filter.MayMatch(nil, stream, block))
+	require.Zero(t, filter.columns.KeyParts([]skipindex.Block{*block}))
 }
 
 func TestOutlinesOfVersion3MarkIrregularLines(t *testing.T) {
