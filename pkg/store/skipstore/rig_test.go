@@ -91,7 +91,11 @@ func (r *Requests) List(
 
 func (r *Requests) Unwrap() objstore.Bucket { return r.Bucket }
 
-func (r *Requests) Reset() { r.Whole, r.Ranges, r.Lists, r.ChunkBytes = 0, 0, 0, 0 }
+func (r *Requests) Reset() {
+	r.mu.Lock() // The reads ahead of an earlier query may still run.
+	defer r.mu.Unlock()
+	r.Whole, r.Ranges, r.Lists, r.ChunkBytes = 0, 0, 0, 0
+}
 
 // MapCache is a cache that a test can inspect and damage.
 type MapCache map[string][]byte
