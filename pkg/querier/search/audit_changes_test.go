@@ -103,11 +103,6 @@ func TestAuditOfLevels(t *testing.T) {
 	} {
 		check(expr, "")
 	}
-	for _, expr := range []string{
-		`@short |= "ERROR"`, `@short |~ "\\bERROR|exception"`, "@changed |= `\"level\":\"error\"`",
-	} {
-		check(expr, "misses the lines of that level")
-	}
 	check(`{service_name="lost-label",level="error"}`, "all lines had the label level until")
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -22,10 +21,6 @@ var (
 	levelField = regexp.MustCompile(`(?i)level|lvl|severity`)
 	// levelValue matches the words and numbers that may be levels.
 	levelValue = regexp.MustCompile(`[A-Za-z]{1,13}|[1-6]0`)
-	// onlyLevel matches the text of a line filter that is only a word or a level field, such as "level":"error".
-	onlyLevel = regexp.MustCompile(`(?i)^(?:\(\?i\)|\\[bs]|\W)*(?:\w*(?:level|lvl|severity)\W+)?(\w+)(?:\\[bs]|\W)*$`)
-	// levelPair finds the value of a level field in a line.
-	levelPair = regexp.MustCompile(`(?i)(?:level|lvl|severity)\w*"?[=:][ "]*(\w+)`)
 )
 
 // levelOfValue returns the level that a name, a letter or a number of pino stands for.
@@ -123,52 +118,6 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 		if want != "" {
 			a.warn("%s cannot match, because the lines now spell their levels otherwise. Did you mean %s=%q?",
 				f.Matcher, f.Name, want)
-			return true
-		}
-	}
-	for i, stage := range query.Stages {
-		f, ok := stage.(*syntax.LineFilter)
-		if ok && a.warnOfText(queryOf(query.Matchers, nil, query.Stages[:i]...), f, last) {
-			return true
-		}
-	}
-	return false
-}
-
-// warnOfText warns of a line filter for a level that misses all lines which now state that level.
-func (a *auditor) warnOfText(lines *syntax.LogQuery, f *syntax.LineFilter, last int64) bool {
-	negated, isPositive := map[syntax.LineFilterOp]syntax.LineFilterOp{
-		syntax.LineContains: syntax.LineNotContains,
-		syntax.LineMatches:  syntax.LineNotMatches,
-	}[f.Op]
-	var levels, terms []string
-	for _, alternative := range f.Alternatives {
-		for text := range strings.SplitSeq(alternative.Text, "|") {
-			if m := onlyLevel.FindStringSubmatch(text); len(m) > 1 && len(m[1]) > 2 && hasOneName(m[1]) {
-				levels = append(levels, levelOfValue(m[1]).String())
-				terms = append(terms, "level:"+levelOfValue(m[1]).Class().String())
-			}
-		}
-	}
-	if !isPositive || levels == nil {
-		return false
-	}
-	lines = a.within(lines).query(strings.Join(terms, " OR "))
-	missed := withStages(lines, &syntax.LineFilter{Op: negated, Alternatives: f.Alternatives})
-	since := a.lookups // Only a line after the last match is evidence.
-	since.interval.Start = max(last, a.interval.Start)
-	for _, stream := range since.newest(missed, 1) {
-		// The store also guesses a level from the words of a message.
-		line := stream.Entries[0].Line
-		stated := logline.Parse([]byte(line)).Level
-		if pair := levelPair.FindStringSubmatch(line); pair != nil && stated == logline.NoLevel {
-			stated = levelOfValue(pair[1])
-		}
-		start, end := a.interval.Start, a.interval.End
-		if slices.Contains(levels, stated.String()) &&
-			hasReplaced(a.counts(missed, start, end), a.counts(withStages(lines, f), start, end)) {
-			a.warn("%s misses the lines of that level, which now spell it otherwise. One reads %q.",
-				truncate.Short(f.String()), truncate.Prefix(line, 80))
 			return true
 		}
 	}
