@@ -35,11 +35,11 @@ func (e *Evaluator) Due(now time.Time) []DueAlert {
 	return out
 }
 
-// isActiveLocked reports whether any rule has the alert with a hash, pending or firing. No other rule may then resolve
-// it, because Alertmanager knows an alert only by its labels.
+// isActiveLocked reports whether any rule has the alert with a hash, pending, firing or offered. No other rule may then
+// resolve it, because Alertmanager knows an alert only by its labels.
 func (e *Evaluator) isActiveLocked(h uint64) bool {
 	return slices.ContainsFunc(e.rules, func(st *ruleState) bool {
-		return st.active[h] != nil && st.active[h].State != Inactive
+		return st.offered[h] != nil || st.active[h] != nil && st.active[h].State != Inactive
 	})
 }
 

@@ -102,6 +102,7 @@ type ruleState struct {
 	readings *readings
 
 	active    alerts
+	offered   alerts // until the first evaluation; see handOver
 	history   history
 	skipping  string                   // the last expression evaluated, if it had to skip lines
 	series    map[string]labels.Labels // recorded by the last evaluation, those of alerts too
@@ -124,6 +125,7 @@ func NewEvaluator(g Group, opts Options) *Evaluator {
 			st.expr, st.query = expr, expr.String()
 			st.warning = missedEventWarning(expr, time.Duration(r.For), e.interval)
 		}
+		st.offered = alerts{}
 		name := g.nameOf(&r)
 		st.id = ruleID{Key: fmt.Sprintf("%s %d", name, namesakes[name]), Expr: st.query}
 		namesakes[name]++
@@ -213,6 +215,7 @@ func (e *Evaluator) evalRule(ctx context.Context, st *ruleState, ts time.Time, q
 	if interrupted := err != nil && ctx.Err() != nil; !interrupted {
 		e.mu.Lock()
 		defer e.mu.Unlock()
+		clear(st.offered)
 		st.recordAlerts(ts.Add(-e.offset()), res)
 	}
 	return err
@@ -268,6 +271,11 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	for h, a := range st.offered {
+		if found[h] != nil {
+			st.active.inherit(a)
+		}
+	}
 	err = result.applyGaps(st.active, found)
 	if st.skipping = ""; result.skipsLines {
 		st.skipping = st.readings.skipping

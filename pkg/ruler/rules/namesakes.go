@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,12 +52,14 @@ type succession struct {
 	former    int
 	successor *ruleState
 	closeness int
+	// others are the candidates that were not chosen.
+	others []*ruleState
 }
 
 // successors returns a successor for each former rule that has one, the closest pairs last.
 //
 // The successor is the namesake with the same expression. If there is none, it is the closest of the namesakes that are
-// new or edited. That one may succeed several rules, and resolves those of their alerts that it does not find.
+// new or edited. That one may succeed several rules, and resolves those of their alerts that no candidate finds.
 func (e *Evaluator) successors(former []ruleID) (pairs []succession) {
 	existed := map[[2]string]bool{}
 	for _, id := range former {
@@ -67,37 +70,50 @@ func (e *Evaluator) successors(former []ruleID) (pairs []succession) {
 		namesakes[st.id.name()] = append(namesakes[st.id.name()], st)
 	}
 	for i, id := range former {
-		best := succession{former: i, closeness: -1}
-		for _, st := range namesakes[id.name()] {
-			isTaken := st.id.Expr != id.Expr && existed[[2]string{id.name(), st.id.Expr}]
-			if c := closeness(id, st.id); !isTaken && c > best.closeness {
-				best.successor = st
-				best.closeness = c
-			}
+		all := namesakes[id.name()]
+		candidates := slices.DeleteFunc(slices.Clone(all), func(st *ruleState) bool { return st.id.Expr != id.Expr })
+		if len(candidates) == 0 {
+			isTaken := func(st *ruleState) bool { return existed[[2]string{id.name(), st.id.Expr}] }
+			candidates = slices.DeleteFunc(slices.Clone(all), isTaken)
 		}
-		if best.successor != nil {
-			pairs = append(pairs, best)
+		if len(candidates) == 0 {
+			continue
 		}
+		slices.SortStableFunc(candidates, func(a, b *ruleState) int { return closeness(id, b.id) - closeness(id, a.id) })
+		pairs = append(pairs, succession{
+			former: i, successor: candidates[0], others: candidates[1:], closeness: closeness(id, candidates[0].id),
+		})
 	}
 	slices.SortStableFunc(pairs, func(a, b succession) int { return cmp.Compare(a.closeness, b.closeness) })
 	return pairs
 }
 
-// closeness ranks two namesakes by the common prefix of their expressions, because the selector and the filters come
-// before the window and the threshold. Their position only breaks a tie.
-func closeness(a, b ruleID) int {
-	x, y := strings.TrimLeft(a.Expr, "("), strings.TrimLeft(b.Expr, "(") // A further condition adds a parenthesis.
-	common := 0
-	for common < min(len(x), len(y)) && x[common] == y[common] {
-		common++
+var quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)+"`)
+
+// closeness ranks two namesakes by the quoted texts of the former that the other still has, because these say which
+// lines a rule is about. Their position breaks a tie.
+func closeness(former, other ruleID) (rank int) {
+	for _, text := range quotedText.FindAllString(former.Expr, -1) {
+		if strings.Contains(other.Expr, text[1:len(text)-1]) {
+			rank += 2
+		}
 	}
-	if a.Expr == b.Expr {
-		common++
+	if former.Key == other.Key {
+		rank++
 	}
-	if a.Key == b.Key {
-		return 2*common + 1
+	return rank
+}
+
+// handOver gives an alert of the former rule to the successor. That choice is a guess, so the other candidates go on
+// with the alert, too, if their first evaluation finds it.
+func (s succession) handOver(a *Alert) {
+	s.successor.active.inherit(a)
+	if a.State == Inactive {
+		return
 	}
-	return 2 * common
+	for _, st := range s.others {
+		st.offered.inherit(new(*a))
+	}
 }
 
 // inherit adds the alert of a former rule. Of two alerts with the same labels, the one in the greater state stays.

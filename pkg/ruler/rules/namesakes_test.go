@@ -43,7 +43,7 @@ func firingShop(t *testing.T, words string) *watched {
 func TestEditsOfNamesakesResolveNoAlert(t *testing.T) {
 	for _, c := range []struct {
 		before, after string
-		// firing is the position of the rule that goes on with the alert, or -1 if a rule begins to wait.
+		// firing is the position of the rule that goes on with the alert.
 		firing int
 	}{
 		{"mail>0 shop>0", "shop>0", 0},
@@ -56,7 +56,10 @@ func TestEditsOfNamesakesResolveNoAlert(t *testing.T) {
 		{"mail>0 shop>0", "a|mail>0 a|shop>0", 1},
 		{"mail>0 shop>0", "mail|shop>0", 0},
 		{"shop>1 shop>10", "shop>10", 0},
-		{"mail|shop>0", "mail>0 shop>5", -1},
+		{"mail|shop>0", "mail>0 shop>5", 1},
+		{"shop>0 mail>0", "shop|cart>0 mail>5", 0},
+		{"shop>0", "shop|cart>0 mail>0", 0},
+		{"shop|cart>0", "cart>0 shop>0", 1},
 	} {
 		for _, change := range []func(*watched, Group, time.Time){(*watched).edit, (*watched).restart} {
 			w := firingShop(t, c.before)
@@ -98,4 +101,25 @@ func TestStateWithoutExpressionsIsFoundByPosition(t *testing.T) {
 	for i, rule := range e.Status("").Rules {
 		require.Equal(t, i == 1, rule.State == "firing")
 	}
+}
+
+func TestEditedNamesakeKeepsItsHistory(t *testing.T) {
+	for _, after := range []string{"cart|shop>0 mail>0", "mail>0 cart|shop>0", "mail>0 shop>1"} {
+		w := firingShop(t, "shop>0")
+		w.edit(namesakesOf(after), epoch)
+		for _, st := range w.e.rules {
+			require.Equal(t, strings.Contains(st.query, "shop"), len(st.history) > 0, after)
+		}
+	}
+}
+
+// Notifications are also sent between the evaluations of two rules.
+func TestAlertIsNotResolvedBeforeAllEditedNamesakesHaveRun(t *testing.T) {
+	w := firingShop(t, "shop|cart>0")
+	w.edit(namesakesOf("cart>0 shop>0"), epoch)
+	w.evaluate(epoch, func(ctx context.Context, text string, ts time.Time) ([]Sample, error) {
+		w.receive(w.e.Due(ts))
+		return onlyShopFails(ctx, text, ts)
+	})
+	require.Empty(t, w.changes)
 }

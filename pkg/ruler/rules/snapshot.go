@@ -126,7 +126,7 @@ func (e *Evaluator) CopyState(from *Evaluator, ts time.Time) []Sample {
 	for _, pair := range e.successors(former) {
 		st, old := pair.successor, from.rules[pair.former]
 		for _, a := range old.active {
-			st.active.inherit(a)
+			pair.handOver(a)
 		}
 		maps.Copy(st.series, old.series)
 		st.history = old.history
@@ -169,7 +169,7 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 			st.err, st.last = errors.New(rs.Error), s.Last
 		}
 		for _, a := range rs.Alerts {
-			st.restore(a, down, e.interval, e.opts.GracePeriod, s.Last, ts)
+			pair.handOver(st.restored(a, down, e.interval, e.opts.GracePeriod, s.Last, ts))
 		}
 		for _, set := range rs.Series {
 			st.series[string(set.Bytes(nil))] = set
@@ -181,7 +181,7 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 	return tolerated
 }
 
-func (st *ruleState) restore(saved AlertSnapshot, down, interval, grace time.Duration, last, ts time.Time) {
+func (st *ruleState) restored(saved AlertSnapshot, down, interval, grace time.Duration, last, ts time.Time) *Alert {
 	a := saved.Alert
 	a.Value = math.NaN()
 	if v, err := strconv.ParseFloat(saved.Value, 64); err == nil {
@@ -203,5 +203,5 @@ func (st *ruleState) restore(saved AlertSnapshot, down, interval, grace time.Dur
 	if text := a.Annotations.Get(incompleteAnnotation); text != "" {
 		a.Annotations = labels.NewBuilder(a.Annotations).Set(incompleteAnnotation, pipeline.WithoutValues(text)).Labels()
 	}
-	st.active.inherit(&a)
+	return &a
 }
