@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -28,6 +29,9 @@ func leveled(t *testing.T) *store {
 		"mixed":   {"info error INFO ERROR", "info INFO ERROR"},
 		"mended":  {"INFO ERROR", "info"},
 		"zap":     {"info panic", "info panic"},
+		"mysql":   {"Note Warning", "Note Warning"},
+		"fleet":   {"info INFO ERROR", "info INFO ERROR"},
+		"crashed": {"error", "-"},
 		"lost":    {"info", "-"},
 		"trouble": {"- error", "-"},
 	} {
@@ -77,6 +81,8 @@ func TestAuditOfLevels(t *testing.T) {
 		{"mixed", "fatal", ""},
 		{"mended", "fatal", ""},
 		{"zap", "fatal", ""},
+		{"mysql", "ERROR", ""},
+		{"mysql", "WARNING", "Warning"},
 	} {
 		want := choose(c.meant == "", "", fmt.Sprintf(`Did you mean level=%q`, c.meant))
 		check(fmt.Sprintf(`@%s | json | level=%q`, c.service, c.wanted), want)
@@ -90,6 +96,8 @@ func TestAuditOfLevels(t *testing.T) {
 		`@loud | json | level="fatal" or level="FATAL"`,
 		`@loud | json | result="error"`,
 		`@loud | json | label_format level="{{lower .level}}" | level="fatal"`,
+		`@fleet | json | level="error"`,
+		`@mended | json | level="error"`,
 		`@loud |= "fatal"`,
 		`@mended |= "ERROR"`,
 		`@mixed |= "ERROR"`,
@@ -100,10 +108,22 @@ func TestAuditOfLevels(t *testing.T) {
 		`@trouble-label |= "FATAL"`,
 		`@lost |= "ERROR"`,
 		`{service_name="trouble-label",level="error"}`,
+		`{service_name="crashed-label",level="error"}`,
+		`@numbers | json code="level" | code="info"`,
 	} {
 		check(expr, "")
 	}
 	check(`{service_name="lost-label",level="error"}`, "all lines had the label level until")
+}
+
+func TestAuditOfTwoRareSpellings(t *testing.T) {
+	s := newStore(t, inBucket)
+	for hours := range 160 {
+		level := cmp.Or(map[int]string{72: "warn", 24: "warning"}[hours], "info")
+		s.addAt(s.interval.End-int64(hours)*int64(time.Hour)-1, "app", fmt.Sprintf(`{"level":%q}`, level))
+	}
+	assert.Empty(t, s.audit(`@app | json | level="warn"`).Warnings)
+	assert.Regexp(t, `Did you mean level="warn`, s.audit(`@app | json | level="WARN"`).Warnings)
 }
 
 func TestAuditOfARareLabel(t *testing.T) {

@@ -34,6 +34,11 @@ func levelOfValue(value string) logline.Level {
 	return logline.LevelOfName([]byte(value))
 }
 
+// isLevel reports whether the value of a field or label is a level. A letter or a number alone does not show that.
+func isLevel(name, value string) bool {
+	return levelOfValue(value) != logline.NoLevel && (len(value) > 2 || levelField.MatchString(name))
+}
+
 // hasOneName reports whether a value is a level that a logger has only one name for. Below warnings, and for panics, it
 // may use several side by side.
 func hasOneName(value string) bool {
@@ -76,8 +81,7 @@ type levelFilter struct {
 func levelFiltersOf(query *syntax.LogQuery) (filters []levelFilter) {
 	add := func(m *labels.Matcher, lines *syntax.LogQuery) {
 		wanted := slices.DeleteFunc(levelValue.FindAllString(m.Value, -1), func(word string) bool {
-			isName := len(word) > 2 || levelField.MatchString(m.Name)
-			return !isName || levelOfValue(word) == logline.NoLevel || !m.Matches(word)
+			return !isLevel(m.Name, word) || !m.Matches(word)
 		})
 		if len(wanted) > 0 && !m.Matches("") {
 			filters = append(filters, levelFilter{Matcher: m, wanted: wanted, lines: lines})
@@ -109,9 +113,10 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 			return slices.ContainsFunc(a.levels, passes)
 		}
 		// The lines since the last match are fewer, and mostly enough to show that nothing has changed.
+		recent := min(max(last+2*leastSilence, a.interval.Start), a.interval.End)
 		var want string
-		for _, start := range slices.Compact([]int64{max(last, a.interval.Start), a.interval.Start}) {
-			if want = f.respelt(a.levelsSince(&f, start), accepts); want == "" {
+		for _, start := range slices.Compact([]int64{recent, a.interval.Start}) {
+			if want = f.respelt(a.levelsSince(&f, start), accepts, a.interval.End); want == "" {
 				break
 			}
 		}
@@ -129,7 +134,7 @@ func (a *auditor) levelsSince(f *levelFilter, start int64) map[string][]engine.P
 	lines := withStages(f.lines, labelIs(labels.MatchRegexp, f.Name, levelValue.String()))
 	levels := map[string][]engine.Point{}
 	for _, series := range a.countsBy(lines, start, a.interval.End, time.Duration(leastSilence), f.Name) {
-		if value := series.Labels.Get(f.Name); levelOfValue(value) != logline.NoLevel {
+		if value := series.Labels.Get(f.Name); isLevel(f.Name, value) {
 			levels[value] = series.Points
 		}
 	}
@@ -137,20 +142,38 @@ func (a *auditor) levelsSince(f *levelFilter, start int64) map[string][]engine.P
 }
 
 // respelt returns the new spelling of a level that the filter misses, or "".
-func (f *levelFilter) respelt(levels map[string][]engine.Point, accepts func(string) bool) string {
+func (f *levelFilter) respelt(levels map[string][]engine.Point, accepts func(string) bool, now int64) string {
+	// The style of all levels tells how one would be written that has not occurred. But MySQL writes Warning and ERROR.
+	isOtherStyle := func(value string) bool {
+		isCapitalised := value != strings.ToLower(value) && value != strings.ToUpper(value)
+		return !slices.ContainsFunc(f.wanted, func(wanted string) bool {
+			return accepts(inStyleOf(value, wanted)) || isCapitalised && accepts(strings.ToUpper(wanted))
+		})
+	}
+	for fitting, points := range levels {
+		for other := range levels {
+			isTwin := levelOfValue(other) == levelOfValue(fitting) && isOtherStyle(other) && !isOtherStyle(fitting)
+			if isTwin && !hasReplaced(levels[other], points) {
+				return "" // A program still writes in the style of the rule.
+			}
+		}
+	}
+	// Of two rare spellings, either may happen to be the last.
+	mayReturn := func(value string, points []engine.Point) bool {
+		return accepts(value) && !habitOf(points).isBrokenBy(now-points[len(points)-1].T*1e6)
+	}
+	restyled := successor(levels, isOtherStyle)
 	for _, wanted := range f.wanted {
 		same := maps.Clone(levels)
 		maps.DeleteFunc(same, func(value string, _ []engine.Point) bool { return !isSameLevel(value, wanted) })
-		if seen := successor(same, func(value string) bool { return !accepts(value) }); seen != "" {
+		seen := successor(same, func(value string) bool { return !accepts(value) })
+		maps.DeleteFunc(same, func(value string, points []engine.Point) bool { return !mayReturn(value, points) })
+		if seen != "" && (len(same) == 0 || restyled != "") {
 			return seen
 		}
 	}
-	// The style of all levels tells how one would be written that has not occurred.
-	isOtherStyle := func(value string) bool {
-		return !slices.ContainsFunc(f.wanted, func(wanted string) bool { return accepts(inStyleOf(value, wanted)) })
-	}
-	if seen := successor(levels, isOtherStyle); seen != "" && levelField.MatchString(f.Name) {
-		return inStyleOf(seen, f.wanted[0])
+	if restyled != "" && levelField.MatchString(f.Name) {
+		return inStyleOf(restyled, f.wanted[0])
 	}
 	return ""
 }

@@ -183,6 +183,9 @@ func (a *auditor) warnOfLostLabel(matchers, usual []*labels.Matcher) bool {
 		if last == 0 || a.interval.End-last < leastSilence || a.lastLine(without)-last < leastSilence {
 			continue
 		}
+		if inverse, err := m.Inverse(); err == nil && awaitsTrouble(m) { // The first lines may all have been trouble.
+			with = queryOf(append(slices.Clone(with.Matchers), inverse), nil)
+		}
 		before, after := a.counts(with, last-habitTime, last), a.counts(without, last-habitTime, a.interval.End)
 		if habitOf(before).length >= 3*leastSilence && hasReplaced(after, before) {
 			a.warn("%s cannot match new lines: all lines had the label %s until %s, and none has had it since. "+
