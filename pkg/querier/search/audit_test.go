@@ -206,6 +206,7 @@ func TestNeverFires(t *testing.T) {
 	}
 	for _, expr := range []string{
 		`A < 2`, `A <= 1`, `A == 1`, `B < 1`, `A == bool 0`, `(sum(A) or vector(0)) == 0`, `sum(A) - sum(B) == 0`,
+		`A > 3 and on () hour() >= 8 < 18`, `sum(A) and day_of_week() < 6`, `hour() > 8`,
 		`A == 0 or absent(A)`, `A unless A == 0`, `stddev(A) == 0`, `A / ignoring (app) B`, `sum(A) / sum(B) < 0.5`,
 		`sum by (host) (A) / on () group_left sum(A)`, `sum by (host) (A) unless sum(B)`, `sum(A) > vector(1)`,
 		`sum by (host) (A) / scalar(sum(A))`, `sum_over_time({app="a"} | unwrap n [5m]) == 0`, `invalid(`,

@@ -27,7 +27,7 @@ func neverFires(expr syntax.Expr, checksLabels bool) string {
 	case *syntax.LabelReplace:
 		return neverFires(e.Expr, checksLabels)
 	case *syntax.Call:
-		if e.Properties().Value != nil {
+		if e.Properties().Value != nil && len(e.Args) > 0 {
 			return neverFires(e.Args[0], checksLabels)
 		}
 	case *syntax.BinaryExpr:
@@ -173,7 +173,7 @@ func labelSetOf(expr syntax.Expr) labelSet {
 		return labelSetOf(e.Expr).groupedBy(cmp.Or(e.Grouping, &syntax.Grouping{}))
 	case *syntax.LabelReplace: // It is the usual way to make two sides match.
 	case *syntax.Call:
-		if e.Properties().Value != nil {
+		if e.Properties().Value != nil && len(e.Args) > 0 {
 			return labelSetOf(e.Args[0])
 		}
 		set.isClosed = e.Func == syntax.FnVector
