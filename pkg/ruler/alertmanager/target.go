@@ -24,7 +24,7 @@ const (
 	// smallBodyBytes is a size that every proxy accepts.
 	smallBodyBytes = 4 << 10
 	// cutOffAttempts is how often in a row a body must lose its connection to count as too large.
-	cutOffAttempts = 3
+	cutOffAttempts = 4
 	// drainTime bounds how long queued alerts are sent at shutdown.
 	drainTime = 5 * time.Second
 )
@@ -172,12 +172,15 @@ func encode(alerts []*Alert, limit int) (body []byte, count int, _ error) {
 // send posts a body. Some proxies close the connection on a body that is too large, without an answer. That differs
 // from an outage in that they answer an empty list of alerts, and from bad luck in that it happens each time.
 func (t *target) send(ctx context.Context, body []byte) (retry bool, err error) {
-	for range cutOffAttempts {
+	for attempt := range cutOffAttempts {
 		start := time.Now()
 		retry, err = t.n.post(ctx, t.endpoint, body)
 		t.n.metrics.latency.WithLabelValues(t.n.tenant, t.name).Observe(time.Since(start).Seconds())
 		if !isCutOff(err) || len(body) <= smallBodyBytes {
 			return retry, err
+		}
+		if attempt == 1 { // In strict turns with the empty list, a balancer could send each body to its dead backend.
+			continue
 		}
 		if _, down := t.n.post(ctx, t.endpoint, []byte("[]")); down != nil {
 			return retry, err

@@ -202,6 +202,7 @@ func TestLostConnectionsDropNoAlert(t *testing.T) {
 	}{
 		"outage":      {20 << 10, func(number, _ int) bool { return number <= 20 }},
 		"bad luck":    {20 << 10, func(number, _ int) bool { return number == 1 || number == 3 }},
+		"every other": {20 << 10, func(number, _ int) bool { return number%2 == 1 }},
 		"small alert": {100, func(number, size int) bool { return number <= 20 && size > len("[]") }},
 	} {
 		t.Run(name, func(t *testing.T) {
