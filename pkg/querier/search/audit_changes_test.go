@@ -158,6 +158,7 @@ func TestSilenceThatBreaksAHabit(t *testing.T) {
 	}{
 		{"xxxxx", 8, 18, 0.2, 64, 72},
 		{"xx", 8, 18, 0.2, 64, 72},
+		{"xx", 2, 21, 0.2, 15, 16},
 		{"xxxxx", 6, 23, 0.2, 57, 66},
 		{"xxxxx", 2, 2.1, 1, 73, 96},
 		{"xxxxxx", 6, 23, 0.2, 33, 40},

@@ -57,7 +57,8 @@ func habitOf(counts []engine.Point) (h habit) {
 			return h
 		}
 	}
-	if h.night >= leastNight && days <= (h.length+weekendMargin)/dayLength+2 {
+	isNight := h.night >= 2*leastNight || h.night >= leastNight && days > 2 // A single short pause may be an outage.
+	if isNight && days <= (h.length+weekendMargin)/dayLength+2 {
 		h.days = days
 	}
 	return h
