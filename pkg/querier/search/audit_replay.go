@@ -22,6 +22,8 @@ import (
 const (
 	// maxFirings is the most firings that an audit lists.
 	maxFirings = 1000
+	// maxReplayedPoints bounds the time and memory of a replay. It allows for 500 alerts that fire all day.
+	maxReplayedPoints = 1_000_000
 	// stepsAtOnce is the number of steps of one query. A day of minutes takes four queries.
 	stepsAtOnce = 361
 )
@@ -37,6 +39,8 @@ type replay struct {
 	results map[string]replayed
 	// hasSamples is set if the rule has had a result at some step.
 	hasSamples bool
+	// isTooLarge is set if a query has had more than maxReplayedPoints.
+	isTooLarge bool
 }
 
 type replayed struct {
@@ -79,6 +83,7 @@ func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all
 		length = max(length, agg.Range)
 	}
 	length = max(r.step, length.Truncate(r.step))
+	points := 0
 	for from := r.start; !from.After(r.end); from = from.Add(length) {
 		to := min(from.Add(length-r.step).UnixNano(), r.end.UnixNano())
 		query := engine.Query{Text: text, Expr: expr, Start: from.UnixNano(), End: to}
@@ -87,6 +92,14 @@ func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all
 			return nil, failure
 		}
 		matrix, _ := value.(engine.Matrix)
+		for _, series := range matrix {
+			points += len(series.Points)
+		}
+		if points > maxReplayedPoints {
+			r.isTooLarge = true
+			r.hasSamples = true
+			return nil, nil
+		}
 		all = append(all, matrix...)
 	}
 	return all, nil
@@ -189,6 +202,10 @@ func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.
 // report says how often the rule would have fired.
 func (r *replay) report(fired []rules.FiredAlert) {
 	day := r.period(replayedTime)
+	if r.isTooLarge {
+		r.out.Summary = fmt.Sprintf("Its condition held for too many series in %s to replay them.", day)
+		return
+	}
 	if time.Duration(r.rule.Group.Rules[0].For) > r.end.Sub(r.start) {
 		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
 		return

@@ -124,6 +124,22 @@ func TestReplayOfManyFirings(t *testing.T) {
 	require.Equal(t, "0", got.Firings[maxFirings-1].Labels.Get("peer"))
 }
 
+func TestReplayIsBounded(t *testing.T) {
+	testshort.Skip(t)
+	s := newStore(t, inBucket)
+	for i := range 400 {
+		s.addAt(s.interval.End-int64(24*time.Hour), "auth", fmt.Sprint("peer=", i))
+	}
+	rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [2d])) > 0`)
+	rule.Group.Interval = rules.Duration(30 * time.Second)
+	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Contains(t, got.Summary, "too many series")
+	require.Regexp(t, "highest value", got.Facts)
+	require.Empty(t, got.Unchecked)
+	require.Empty(t, got.Warnings)
+}
+
 func TestReplaySettings(t *testing.T) {
 	s := newStore(t, inBucket)
 	for i := range 60 { // The burst lies across a multiple of five minutes.

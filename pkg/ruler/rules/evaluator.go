@@ -59,6 +59,8 @@ type Options struct {
 	// alert stays pending at least, unless its rule's `for` is shorter.
 	OutageTolerance, GracePeriod time.Duration
 	Logger                       *slog.Logger
+
+	expansions map[expansion]string
 }
 
 // Result is the outcome of an evaluation.

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"math"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -23,6 +26,7 @@ type FiredAlert struct {
 func Replay(
 	ctx context.Context, g Group, opts Options, start, end time.Time, step time.Duration, query QueryFunc,
 ) (fired []FiredAlert, failure error) {
+	opts.expansions = map[expansion]string{}
 	opts.Logs = nil
 	opts.DeliveredSince = nil
 	opts.Logger = slog.New(slog.DiscardHandler)
@@ -52,4 +56,24 @@ func Replay(
 		return cmp.Or(a.From.Compare(b.From), labels.Compare(a.Labels, b.Labels))
 	})
 	return fired, failure
+}
+
+var readsTime = regexp.MustCompile(`[{(|\s](query|now)\b`)
+
+// expansion has all that decides the result of a template. A replay meets the same ones at most of its steps.
+type expansion struct {
+	text          string
+	series, value uint64
+}
+
+// expansionOf reports false outside a replay, and for a template that may depend on the time.
+func (e *expander) expansionOf(text string) (key expansion, ok bool) {
+	if e.known == nil || readsTime.MatchString(text) {
+		return key, false
+	}
+	key = expansion{text: text, series: e.sample.Labels.Hash()}
+	if strings.Contains(text, "$value") || strings.Contains(text, ".Value") {
+		key.value = math.Float64bits(e.sample.Value)
+	}
+	return key, true
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"os"
 	"testing"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 )
 
@@ -41,4 +43,29 @@ func TestReplayOfTheFormsExamples(t *testing.T) {
 		}
 		require.Equal(t, e.Fires, got, e.Holds)
 	}
+}
+
+func TestReplayExpandsEachLabelOnce(t *testing.T) {
+	replay := func(label string) (fired []string) {
+		g := Group{Rules: []Rule{{Alert: "A", Expr: `vector(1)`, Labels: map[string]string{"l": label}}}}
+		query := func(_ context.Context, _ string, ts time.Time) ([]Sample, error) {
+			value := float64(ts.Sub(epoch) / (12 * time.Hour))
+			return []Sample{
+				{Labels: labels.FromStrings("pod", "a"), Value: value}, {Labels: labels.FromStrings("pod", "b")},
+			}, nil
+		}
+		opts := Options{ExternalURL: &url.URL{}, DefaultInterval: time.Minute}
+		alerts, err := Replay(t.Context(), g, opts, epoch, epoch.Add(23*time.Hour), time.Minute, query)
+		require.NoError(t, err)
+		for _, a := range alerts {
+			fired = append(fired, a.Labels.Get("l"))
+		}
+		return fired
+	}
+	require.Equal(t, []string{"a", "b"}, replay("{{ $labels.pod }}"))
+	require.Equal(t, []string{"0", "0", "1"}, replay("{{ $value }}"))
+	require.Equal(t, []string{"0", "0", "1", "1"}, replay(`{{ query "vector(1)" | first | value }}`))
+
+	plain := testing.AllocsPerRun(1, func() { replay("plain") })
+	require.Less(t, testing.AllocsPerRun(1, func() { replay("{{ $labels.pod }}") }), 2*plain)
 }

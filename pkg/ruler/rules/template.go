@@ -50,12 +50,16 @@ type expander struct {
 	query    template.QueryFunc
 	external *url.URL
 	lines    alertLines
+	sample   Sample
+	// known is nil, except in a replay.
+	known map[expansion]string
 }
 
 func newExpander(alert string, s Sample, opts *Options, ts time.Time, query QueryFunc) *expander {
 	data := template.AlertTemplateData(s.Labels.Map(), opts.ExternalLabels.Map(), opts.ExternalURL.String(), promql.Sample{F: s.Value})
 	return &expander{
 		name: "__alert_" + alert, data: data, now: model.TimeFromUnixNano(ts.UnixNano()), external: opts.ExternalURL,
+		sample: s, known: opts.expansions,
 		query: func(ctx context.Context, text string, ts time.Time) (promql.Vector, error) {
 			samples, err := query(ctx, text, ts)
 			if !hasSamples(err) {
@@ -75,14 +79,21 @@ func (e *expander) expand(ctx context.Context, text string) (string, error) {
 	if !IsTemplate(text) { // Most labels are plain, and a replay expands them at each step.
 		return text, nil
 	}
+	key, isRepeatable := e.expansionOf(text)
+	if out, ok := e.known[key]; ok {
+		return out, nil
+	}
 	expander := template.NewTemplateExpander(ctx, metered(e.name, templateVariables+text), e.name, e.data, e.now, e.query, e.external, nil)
 	expander.Funcs(new(templateMeter).funcs())
 	expander.Funcs(e.lineFuncs(ctx))
 	out, err := expander.Expand()
 	if err != nil {
-		return fmt.Sprintf("<error expanding template: %s>", err), err
+		out = fmt.Sprintf("<error expanding template: %s>", err)
 	}
-	return out, nil
+	if isRepeatable {
+		e.known[key] = out
+	}
+	return out, err
 }
 
 // expandAll expands the values of a map into labels.
