@@ -30,8 +30,8 @@ zones() {
 layer() {
 	local root=$work/root certificates=/etc/ssl/certs/ca-certificates.crt
 	install -d -m 755 "$root"/{,usr,usr/bin,usr/share,usr/share/doc,usr/share/doc/logstore,etc,etc/ssl,etc/ssl/certs,etc/loki,loki}
-	# Any user may create ./data, the default of common.path_prefix. A sticky bit would keep the store from closing /data.
-	install -d -m 777 "$root/data"
+	# Any user may create ./data, the default of common.path_prefix. Docker copies this mode to a new volume.
+	install -d -m 1777 "$root/data"
 	# Docker looks up the names of "user:" here. Each home is /, as for a user without an entry.
 	printf '%s:x:%d:%d::/:/sbin/nologin\n' root 0 0 loki 10001 10001 nobody 65534 65534 >"$root/etc/passwd"
 	printf '%s:x:%d:\n' root 0 loki 10001 nobody 65534 nogroup 65534 >"$root/etc/group"

@@ -110,6 +110,7 @@ func checkImage(t *testing.T, file string) {
 	require.Contains(t, config.Config.Env, "LOGSTORE_IMAGE=1")
 	require.Equal(t, []int{10001, 10001}, []int{files["/data"].Uid, files["/loki"].Uid})
 	require.EqualValues(t, 0o1777, files["/tmp"].Mode)
+	require.EqualValues(t, 0o1777, files["/data"].Mode, "no user may rename the directories of another")
 	require.Contains(t, files, "/usr/share/zoneinfo/Canada/Pacific")
 	require.EqualValues(t, 0o644, files["/usr/share/zoneinfo/Canada/Pacific"].Mode)
 }

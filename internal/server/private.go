@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+
+	"logstore/internal/imageargs"
 )
 
 // Private restricts files to the user of the process, and its group if Group is set.
@@ -72,7 +74,9 @@ func shared(dir string, info fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	if info.Mode()&fs.ModeSticky != 0 || !own(info) || systemDirectory.MatchString(abs) {
+	// The image's /data is sticky only so that any user can start in it.
+	isSticky := info.Mode()&fs.ModeSticky != 0 && (abs != "/data" || !imageargs.InImage())
+	if isSticky || !own(info) || systemDirectory.MatchString(abs) {
 		return errShared
 	}
 	// The first entries are enough, as there may be millions.
