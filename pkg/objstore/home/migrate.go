@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"maps"
 	"slices"
+
+	"logstore/pkg/objstore"
 )
 
 // Items returns the items of the state. It fails if the state is unsettled, because a copy would look settled.
@@ -30,6 +32,12 @@ func (h *Home) MigratedTo(ctx context.Context, to *Home) (map[string]string, err
 	}
 	r, err := to.readRecord(ctx, target)
 	return r.Migrated[h.Name()], err
+}
+
+// HasLeft reports whether a store's record shows that it once was this home. In doubt, it was not.
+func (h *Home) HasLeft(ctx context.Context, b objstore.Bucket) bool {
+	r, err := h.readRecord(ctx, b)
+	return err == nil && r.ID == h.View().ID && r.State == stateLeft
 }
 
 // MigrateOptions say how Migrate treats the destination.

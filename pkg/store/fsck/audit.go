@@ -83,7 +83,8 @@ type Audit struct {
 	SkipTooNew bool
 	// CountExpired sets Audited.Expired, for which the chunks that the copy lacks are read twice.
 	CountExpired bool
-	// MaxReads, unless it is 0, bounds the objects whose lines are compared.
+	// MaxReads, unless it is 0, bounds the objects whose lines are compared. Those that are too new to judge have that
+	// bound for themselves, so that a busy store hides no loss.
 	MaxReads int
 	Parallel int
 }
@@ -96,15 +97,17 @@ type auditing struct {
 	// expiry is nil until the first batch needs it.
 	expiry      *retention.Decision
 	sizeHorizon int64
-	reads       int
 	result      Audited
+	// suspects counts the objects that are too new to judge, and the others.
+	suspects map[bool]int
 }
 
 // Run lists the object stores. The caller has refreshed From.Requests.
 func (a *Audit) Run(ctx context.Context) (Audited, error) {
 	r := &auditing{
-		Audit: a,
-		began: time.Now(),
+		Audit:    a,
+		began:    time.Now(),
+		suspects: map[bool]int{},
 		// A chunk that the compactor was about to publish is judged by its lines: it may be their only copy.
 		marked: deletionMarks{removedOnly: true},
 	}
@@ -184,10 +187,13 @@ func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object, found
 	if r.MaxReads > 0 {
 		// Copies and expired chunks stay for ever. They must not keep the chunks of the last crash from being read.
 		slices.SortStableFunc(objects, func(x, y Object) int { return y.ModTime.Compare(x.ModTime) })
-		n := min(len(objects), r.MaxReads-r.reads)
-		r.reads += n
-		r.result.Unchecked += len(objects) - n
-		objects = objects[:n]
+		all := len(objects)
+		objects = slices.DeleteFunc(objects, func(o Object) bool {
+			isTooNew := r.isTooNew(o.ModTime)
+			r.suspects[isTooNew]++
+			return r.suspects[isTooNew] > r.MaxReads
+		})
+		r.result.Unchecked += all - len(objects)
 	}
 	names := make([]schema.ChunkName, len(objects))
 	isTooNew := map[model.ChunkRef]bool{}

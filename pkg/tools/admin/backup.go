@@ -30,7 +30,7 @@ the runtime file, the users file or rule files. Skip indexes are left out, too: 
 The command only reads the store's bucket. The store may be running or stopped, and may be Loki. With -addr, all members
 first flush the lines that they have in memory. That needs the admin scope, and the address of each member in the ring
 must be reachable. Without a flush, the output counts the chunks that the index lacks, and so the snapshot, as after a
-crash. It reads 50 of them at most, and counts the others as not checked.
+crash. It reads 100 of them at most, and counts the others as not checked.
 
 Snapshots share their chunks, so a run copies only the new ones. A snapshot is valid only once it is complete. The
 oldest snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last
@@ -126,7 +126,9 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 	result, err := c.backUp(ctx, o, from, place)
 	result.Failures = append(failures, result.Failures...)
 	if err == nil {
-		result.Expired, result.LeftBehind = leftBehind(result.LeftBehind).splitAt(from.firstKeptDay())
+		// The table manager removes the oldest days first, and logstore ignores its period.
+		firstKept := min(from.firstKeptDay(), fsck.Date(result.FirstDay))
+		result.Expired, result.LeftBehind = leftBehind(result.LeftBehind).splitAt(firstKept)
 		result.LeftOut = c.leftOut(ctx, from, result.LeftBehind)
 		return result.write(o, c.json)
 	}

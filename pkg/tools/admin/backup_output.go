@@ -63,7 +63,8 @@ func (r *backupResult) write(o *cli.IO, asJSON bool) error {
 			fmt.Fprintf(&out, "not included: %s\n", what)
 		}
 		if len(r.Expired) > 0 {
-			fmt.Fprintf(&out, "expired by table_manager.retention_period: %s\n", r.Expired)
+			fmt.Fprintf(&out, "expired by table_manager.retention_period: %s. Unless Loki wrote those days, run "+
+				"logstore check\n", r.Expired)
 		}
 		if r.Unchecked > 0 {
 			fmt.Fprintf(&out, "not checked: %s outside the store's index, which may be copies or expired; "+

@@ -112,6 +112,7 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		expiring := limits("{retention_period: 24h}")
 		output := expiring.migrateTo(to, cli.ExitOK, "-write", "-verify")
 		require.Contains(t, output, "\n1 unindexed chunk left behind as expired")
+		require.NotContains(t, output, "rebuild-index", "the chunk may be another store's")
 		limits(`{retention_stream: [{selector: '{app="api"}', period: 24h}]}`).migrateTo(to, cli.ExitOK, "-verify")
 		limits(`{retention_stream: [{selector: '{app="db"}', period: 24h}]}`).migrateTo(to, cli.ExitFindings, "-verify")
 
@@ -202,6 +203,15 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 			"object_store: other, schema: v13, index: {prefix: index_, period: 24h}}\n  - {from: 2026-01-01").
 			migrateTo(to, cli.ExitOK, "-verify")
 	},
+	"a period was added and taken back": func(t *testing.T, from, to smallStore) {
+		from.record("state/retention.home", `{"version":1,"id":"old","epoch":2,"state":"home"}`)
+		former := t.TempDir()
+		from.naming(former).migrateTo(to, cli.ExitFindings, "-write", "-verify")
+		record := filepath.Join(former, "__logstore__", "state", "retention.home")
+		require.NoError(t, os.MkdirAll(filepath.Dir(record), 0o700))
+		require.NoError(t, os.WriteFile(record, []byte(`{"version":1,"id":"old","epoch":2,"state":"left"}`), 0o600))
+		from.naming(former).migrateTo(to, cli.ExitOK, "-verify")
+	},
 	"the bucket records lines in another bucket": func(t *testing.T, from, to smallStore) {
 		stray := func(bucket string) {
 			from.record("uploads/strays/A.json", fmt.Sprintf(`{"version":1,"id":"A","number":1,"bucket":%q,`+
@@ -227,6 +237,20 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		require.Contains(t, output, "not checked: 10 chunks")
 		from.crash("9 cid")
 		require.Contains(t, from.backUp(), "not included: 1 chunk of 2026-01-11")
+	},
+	"new chunks hide no lost index from a backup": func(t *testing.T, from, _ smallStore) {
+		aDayAgo := time.Now().Add(-24 * time.Hour)
+		require.NoError(t, os.Chtimes(from.crash("3 lost"), aDayAgo, aDayAgo))
+		for i := range 60 {
+			from.crash(fmt.Sprint("9 new ", i))
+		}
+		require.Regexp(t, "not included: .* of 2026-01-10 .*run logstore check", from.backUp())
+	},
+	"an older day has outlived the table manager's period": func(t *testing.T, from, _ smallStore) {
+		from.crash("9 cid")
+		text := from.with("table_manager: {retention_deletes_enabled: true, retention_period: 168h}").backUp()
+		require.Contains(t, text, "not included: 1 chunk of 2026-01-11")
+		require.NotContains(t, text, "expired")
 	},
 	"a rebuild has the wrong schema": func(t *testing.T, _, to smallStore) {
 		to.flush("1 ann")

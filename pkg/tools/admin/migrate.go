@@ -153,7 +153,7 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	out := migrated(result, c.cfg)
 	out.WAL, out.firstKeptDay = wal, from.firstKeptDay()
 	if c.cfg.Verify {
-		if out.Unexamined, err = from.unexamined(ctx, deps.From, to, append(result.Examined, unopened...)); err != nil {
+		if out.Unexamined, err = from.unexamined(ctx, deps, to, append(result.Examined, unopened...)); err != nil {
 			return fmt.Errorf("cannot verify: %w", err)
 		}
 		out.Verified = result.EmptyIndex == "" && len(out.LeftBehind)+len(out.Unexamined) == 0

@@ -50,8 +50,7 @@ func (r *rebuilt) unaccounted() int {
 
 // coverage adds the stores and days that a verification has examined, and those that it has not.
 func (t *text) coverage(r *rebuilt) {
-	t.count(int64(r.Expired), "unindexed chunk", "left behind as expired; to copy such lines, first run logstore "+
-		"rebuild-index -write with the old configuration")
+	t.count(int64(r.Expired), "unindexed chunk", "left behind as expired, or as another store's")
 	for _, e := range r.Examined {
 		if e.From == "" {
 			fmt.Fprintf(t, "examined: %s, which has no chunks of the selected days\n", e.Store)

@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
 	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/migrate"
 )
 
 // A configuration may lack a period, and with it an object store. So a verification looks into the stores that the file
@@ -45,7 +46,8 @@ func (b *opened) otherStores(to *opened) (others []store.ObjectStore, failed []f
 }
 
 // unexamined describes each place that may have lines of the source, and that the audit has not seen.
-func (b *opened) unexamined(ctx context.Context, s *fsck.Store, to *opened, stores []fsck.Examined) ([]string, error) {
+func (b *opened) unexamined(ctx context.Context, deps migrate.Deps, to *opened, stores []fsck.Examined) ([]string, error) {
+	s := deps.From
 	var places []string
 	first, hasOtherStore := b.Periods[0].From.UTC().Format(time.DateOnly), false
 	for _, e := range stores {
@@ -65,6 +67,9 @@ func (b *opened) unexamined(ctx context.Context, s *fsck.Store, to *opened, stor
 	}
 	if _, err := s.ID(ctx); err != nil {
 		return nil, err
+	}
+	for _, other := range deps.Others { // It has no chunks if its period was taken back.
+		hasOtherStore = hasOtherStore || s.Home(fsck.RetentionKind).HasLeft(ctx, other.Bucket)
 	}
 	// The state moves to the object store of each new period.
 	hasMoved := s.Home(fsck.RetentionKind).View().Epoch > 0

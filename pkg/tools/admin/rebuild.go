@@ -38,8 +38,8 @@ bucket all objects may look new: create the delete requests again there.
 Lines that had expired may come back until retention is next applied, or for good if Loki's table manager had removed
 their index: exclude those days with -from.
 
-A chunk that was written under another schema or to another object store than its period names is left out, because no
-query could fetch it. If its lines are nowhere else, the command names it, keeps all old files, and exits with 3.
+A chunk that was written under another schema or to another object store than its period names is left out, because the
+new index could not lead to it. If its lines are nowhere else, the command names it, keeps all old files, and exits with 3.
 
   logstore rebuild-index -config.file=loki.yaml -from 2026-01-10 -to 2026-01-10
   logstore rebuild-index -config.file=loki.yaml -from 2026-01-10 -to 2026-01-10 -write`,
@@ -254,8 +254,8 @@ func (r *rebuilt) write(o *cli.IO, asJSON bool) error {
 	err = cli.Findings(err, r.unaccounted(), "keep the old store: it has %s", r.LeftBehind)
 	err = cli.Findings(err, len(r.Unexamined), "keep the old store: not all of it was examined")
 	err = cli.Findings(err, len(r.Misplaced), "%s left out, and all old index files kept: if schema_config is wrong, "+
-		"correct it. Otherwise rebuild the index with the configuration that wrote the chunks, and migrate from it; "+
-		"or remove the chunks, if no store needs them",
+		"correct it. If a period has just begun, queries may still find them: let the store compact that day. "+
+		"Otherwise rebuild the index with the configuration that wrote them, and migrate from it",
 		plural(int64(len(r.Misplaced)), "chunk"))
 	if r.Plan != nil && r.Written {
 		err = findingsOf(err, r.Plan)

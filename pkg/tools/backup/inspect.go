@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/format/snapshot"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore/home"
@@ -23,6 +24,8 @@ type Summary struct {
 	Chunks         int64     `json:"chunks"`
 	Bytes          int64     `json:"bytes"`
 	DeleteRequests int       `json:"delete_requests"`
+	// FirstDay is the earliest day on which a chunk ends.
+	FirstDay int64 `json:"-"`
 	// State has the number of items of each other kind of state.
 	State map[string]int `json:"state,omitempty"`
 	// Problems are the chunks that a restore cannot bring back, or only in part.
@@ -34,7 +37,13 @@ type Summary struct {
 }
 
 // count adds a chunk.
-func (s *Summary) count(c snapshot.Chunk) { s.Chunks, s.Bytes = s.Chunks+1, s.Bytes+c.Size }
+func (s *Summary) count(c snapshot.Chunk) {
+	if day := schema.Day(c.Through); s.Chunks == 0 || day < s.FirstDay {
+		s.FirstDay = day
+	}
+	s.Chunks++
+	s.Bytes += c.Size
+}
 
 // describe adds all but the chunks.
 func (s *Summary) describe(name string, snap *snapshot.Snapshot) {
