@@ -25,11 +25,11 @@ func (s seriesSet) add(series labels.Labels) { s[asSent(series).Hash()] = true }
 
 func (s seriesSet) has(sample Sample) bool { return s[asSent(sample.Labels).Hash()] }
 
-// series returns the series of the alerts that are pending or firing.
-func (as alerts) series() seriesSet {
+// series returns the series of the alerts that have reached a state.
+func (as alerts) series(least State) seriesSet {
 	set := seriesSet{}
 	for _, a := range as {
-		if a.State != Inactive {
+		if a.State >= least {
 			set.add(a.Series)
 		}
 	}

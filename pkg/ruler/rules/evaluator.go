@@ -225,9 +225,9 @@ func (e *Evaluator) evalRule(ctx context.Context, st *ruleState, ts time.Time, q
 
 func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, query QueryFunc, res *Result) error {
 	e.mu.Lock()
-	alerting := st.active.series()
+	alerting, firing := st.active.series(Pending), st.active.series(Firing)
 	e.mu.Unlock()
-	result, err := st.queryAlerts(ctx, query, ts.Add(-e.offset()), alerting)
+	result, err := st.queryAlerts(ctx, query, ts.Add(-e.offset()), firing)
 	if err != nil {
 		return err
 	}

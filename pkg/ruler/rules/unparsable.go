@@ -19,11 +19,11 @@ import (
 //
 // Skipping lines can itself fire a rule: absent_over_time, a count below a threshold, or the right side of unless
 // would report that a service is silent while it prints stack traces. So a series gets an alert only if the rule also
-// returns it when these lines are counted. An alert that it has goes on: a stack trace is no sign of recovery.
+// returns it when these lines are counted. An alert that fires goes on: a stack trace is no sign of recovery.
 
-// queryAlerts runs the query of an alerting rule. alerting has the series of its alerts.
+// queryAlerts runs the query of an alerting rule. firing has the series of its firing alerts.
 func (st *ruleState) queryAlerts(
-	ctx context.Context, query QueryFunc, at time.Time, alerting seriesSet,
+	ctx context.Context, query QueryFunc, at time.Time, firing seriesSet,
 ) (alertResult, error) {
 	res := alertResult{expr: st.expr}
 	ask := func(text string) ([]Sample, error) {
@@ -51,7 +51,7 @@ func (st *ruleState) queryAlerts(
 	if res.samples, err = ask(skipping); err != nil {
 		return res, cause // Its cure also spares the further queries.
 	}
-	isNew := func(s Sample) bool { return !alerting.has(s) }
+	isNew := func(s Sample) bool { return !firing.has(s) }
 	if slices.ContainsFunc(res.samples, isNew) && counting != skipping {
 		counted, err := ask(counting)
 		if err != nil {
