@@ -69,6 +69,8 @@ type auditor struct {
 	out  Audit
 	// levels has the filters for levels in all queries of the rule.
 	levels []levelFilter
+	// spent is the time that briefly has taken.
+	spent time.Duration
 }
 
 // AuditRule checks a rule against the week before now. It fails only if its expression is no metric query.
@@ -104,9 +106,12 @@ func AuditRule(ctx context.Context, s AuditStore, rule AuditedRule, now time.Tim
 			a.checkRange(r, awaited[r], fires || r.Unwrap.IsTimestamp())
 		}
 	})
-	hasValues, err := a.newReplay(rule, expr).run(expr)
-	if failure = cmp.Or(failure, err); failure != nil {
+	if failure != nil { // It comes first, because it stays true if the replay cannot be run.
 		a.warnOfFailure(expr, failure)
+	}
+	hasValues, err := a.replayDay(rule, expr)
+	if failure == nil && err != nil {
+		a.warnOfFailure(expr, err)
 	}
 	a.checkComparisons(expr)
 	// Two sides do match if the lines lack the labels in which the sides differ.
@@ -129,6 +134,23 @@ func (a *auditor) add(list *[]string, format string, args ...any) {
 func (a *auditor) fact(format string, args ...any) { a.add(&a.out.Facts, format, args...) }
 
 func (a *auditor) warn(format string, args ...any) { a.add(&a.out.Warnings, format, args...) }
+
+// briefly runs a check that may have to read all lines of the week. If that fails or takes too long, the audit says
+// what it has not checked, and goes on.
+func (a *auditor) briefly(what string, check func()) {
+	outer, err := a.ctx, a.err
+	ctx, cancel := context.WithTimeout(outer, adviceTime-a.spent)
+	defer cancel()
+	a.ctx = ctx
+	start := time.Now()
+	check()
+	a.spent += time.Since(start)
+	a.ctx = outer
+	if err == nil && a.err != nil {
+		a.err = nil
+		a.fact("Not all lines could be checked for %s.", what)
+	}
+}
 
 // when writes a past time.
 func (a *auditor) when(at int64) string {
@@ -207,7 +229,12 @@ func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bo
 		}
 	}
 	own := queryOf(matchers, nil, r.Query.Stages...)
-	if mayBeSilent || a.warnOfLevel(r.Query, last) || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
+	if mayBeSilent {
+		return
+	}
+	var isRespelt bool
+	a.briefly("the spelling of their levels", func() { isRespelt = a.warnOfLevel(r.Query, last) })
+	if isRespelt || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
 		return
 	}
 	a.checkNeeds(own, r.Unwrap)

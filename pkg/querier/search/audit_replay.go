@@ -39,8 +39,6 @@ type replay struct {
 	results map[string]replayed
 	// hasSamples is set if the rule has had a result at some step.
 	hasSamples bool
-	// isTooLarge is set if a query has had more than maxReplayedPoints.
-	isTooLarge bool
 }
 
 type replayed struct {
@@ -48,13 +46,25 @@ type replayed struct {
 	failure error
 }
 
-func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr) *replay {
+// replayDay runs the replay at the rule's interval, or at a longer step if its results are too large for that.
+func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues bool, failure error) {
 	interval := cmp.Or(time.Duration(rule.Group.Interval), rule.Options.DefaultInterval)
 	const leastStep = replayedTime / querier.MaxPoints
-	step := interval * (leastStep/interval + 1)
-	if step != interval {
-		a.fact("A day has too many evaluations, so the rule was replayed every %s instead of every %s.", step, interval)
+	facts, err := len(a.out.Facts), a.err
+	for step := interval * (leastStep/interval + 1); ; step *= 5 {
+		if step != interval {
+			a.fact("A day has too many samples, so the rule was replayed every %s instead of every %s.", step, interval)
+		}
+		hasValues, failure = a.newReplay(rule, expr, step).run(expr)
+		if err != nil || !errors.Is(a.err, engine.ErrMaxMemory) || step > replayedTime {
+			return hasValues, failure
+		}
+		a.out.Facts = a.out.Facts[:facts]
+		a.err = nil
 	}
+}
+
+func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.Duration) *replay {
 	// A window that max_query_lookback hides in part would see too few lines, and so would a step in the future.
 	earliest := a.interval.End - int64(replayedTime)
 	if !a.sees(auditedTime) {
@@ -96,8 +106,7 @@ func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all
 			points += len(series.Points)
 		}
 		if points > maxReplayedPoints {
-			r.isTooLarge = true
-			r.hasSamples = true
+			r.err = cmp.Or(r.err, engine.ErrMaxMemory)
 			return nil, nil
 		}
 		all = append(all, matrix...)
@@ -202,10 +211,6 @@ func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.
 // report says how often the rule would have fired.
 func (r *replay) report(fired []rules.FiredAlert) {
 	day := r.period(replayedTime)
-	if r.isTooLarge {
-		r.out.Summary = fmt.Sprintf("Its condition held for too many series in %s to replay them.", day)
-		return
-	}
 	if time.Duration(r.rule.Group.Rules[0].For) > r.end.Sub(r.start) {
 		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
 		return

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -80,12 +79,8 @@ func comparisonNote(c *syntax.NumberFilter, stage *syntax.LabelFilterStage, valu
 }
 
 // checkComparisons warns of the failed comparisons of a rule that drops their errors. Any other rule reports them
-// itself. If none has failed, the lookups read all lines, so they get only a limited time.
+// itself.
 func (a *auditor) checkComparisons(expr syntax.SampleExpr) {
-	ctx, cancel := context.WithTimeout(a.user, adviceTime)
-	defer cancel()
-
-	look := a.lookups
 	var checked []string
 	for _, r := range rangesIn(expr) {
 		text := r.Query.String()
@@ -93,12 +88,11 @@ func (a *auditor) checkComparisons(expr syntax.SampleExpr) {
 			continue
 		}
 		checked = append(checked, text)
-		look.ctx = querier.WithInternalQueries(ctx, text)
-		for _, note := range look.failedComparisons(r.Query) {
-			a.warn("%s", note)
-		}
-	}
-	if look.err != nil { // After an earlier failure, this adds nothing.
-		a.fact("Not all lines could be checked for values that its comparisons cannot read.")
+		a.ctx = querier.WithInternalQueries(a.user, text)
+		a.briefly("values that its comparisons cannot read", func() {
+			for _, note := range a.failedComparisons(r.Query) {
+				a.warn("%s", note)
+			}
+		})
 	}
 }
