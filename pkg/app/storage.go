@@ -22,6 +22,7 @@ func (a *App) newStorage() error {
 		return err
 	}
 	a.buckets.Open, a.buckets.Scratch, a.buckets.Member = a.env.OpenBucket, a.set.Deletes.Directory, a.set.Member
+	a.buckets.Optional = true
 	a.periods = a.buckets.Periods
 	chunks, err := a.buckets.Chunks()
 	if err != nil {

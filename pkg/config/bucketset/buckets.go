@@ -30,6 +30,8 @@ type Buckets struct {
 	Open Opener
 	// OnlyExisting keeps State from creating directories.
 	OnlyExisting bool
+	// Optional lets State open a directory that cannot be created. It holds no logs, so a store starts without it.
+	Optional bool
 	// Scratch is a directory for the temporary files of State, and Member the name under which it writes its records.
 	Scratch, Member string
 

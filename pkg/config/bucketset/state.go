@@ -238,10 +238,9 @@ func (b *Buckets) openPlaces(all []place) (out []home.Store, err error) {
 // emptyDirectory stands for a directory that is missing and must not be created.
 func (b *Buckets) emptyDirectory() string { return filepath.Join(b.Scratch, "empty") }
 
-// openDirectory opens a directory as a bucket, and creates it if it is missing. Such a directory holds no logs, so the
-// store starts even if it cannot be created.
+// openDirectory opens a directory as a bucket, and creates it if it is missing.
 func (b *Buckets) openDirectory(path string) (objstore.Bucket, error) {
-	directory, err := filesystem.New(filesystem.Config{Directory: path, Optional: true})
+	directory, err := filesystem.New(filesystem.Config{Directory: path, Optional: b.Optional})
 	if err != nil {
 		return nil, err
 	}
