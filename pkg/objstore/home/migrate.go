@@ -34,10 +34,10 @@ func (h *Home) MigratedTo(ctx context.Context, to *Home) (map[string]string, err
 	return r.Migrated[h.Name()], err
 }
 
-// HasLeft reports whether a store's record shows that it once was this home. In doubt, it was not.
-func (h *Home) HasLeft(ctx context.Context, b objstore.Bucket) bool {
+// IsNamedBy reports whether a store has a record that points to this home. In doubt, it has none.
+func (h *Home) IsNamedBy(ctx context.Context, b objstore.Bucket) bool {
 	r, err := h.readRecord(ctx, b)
-	return err == nil && r.ID == h.View().ID && r.State == stateLeft
+	return err == nil && r.ID == h.View().ID && r.To != ""
 }
 
 // MigrateOptions say how Migrate treats the destination.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -45,6 +46,8 @@ type Examined struct {
 	// From and Through are the first and the last of the audit's days on which the store has chunks, if it has any.
 	From    string `json:"from,omitempty"`
 	Through string `json:"through,omitempty"`
+	// Oldest is the first of all days on which it has chunks, if it has any.
+	Oldest string `json:"-"`
 	// Err is set if the store is one of Audit.Others, and has failed.
 	Err error `json:"-"`
 }
@@ -53,7 +56,7 @@ type Examined struct {
 type Audited struct {
 	// LeftBehind is sorted by day.
 	LeftBehind []LeftBehind
-	// Expired counts the chunks that would be left behind if their lines had not expired.
+	// Expired counts the chunks that the copy lacks, and that are accounted for with the help of expiry.
 	Expired int
 	// Unchecked counts the chunks beyond Audit.MaxReads.
 	Unchecked int
@@ -81,8 +84,6 @@ type Audit struct {
 	RunsSince time.Time
 	// SkipTooNew leaves out the chunks that are too new to judge.
 	SkipTooNew bool
-	// CountExpired sets Audited.Expired, for which the chunks that the copy lacks are read twice.
-	CountExpired bool
 	// MaxReads, unless it is 0, bounds the objects whose lines are compared. Those that are too new to judge have that
 	// bound for themselves, so that a busy store hides no loss.
 	MaxReads int
@@ -146,11 +147,15 @@ func (r *auditing) list(ctx context.Context, in store.ObjectStore, isOther bool)
 	}
 
 	var batch []Object
-	days, found := NoDays, map[TenantDay]LeftBehind{}
+	all, days := NoDays, NoDays
+	found := map[TenantDay]LeftBehind{}
 	out := Examined{Store: in.Bucket.Name()}
 	out.Err = in.Bucket.List(ctx, "", func(info objstore.ObjectInfo) error {
 		name, err := in.ParseChunkKey(info.Key)
 		isChunk := err == nil && !strings.HasPrefix(info.Key, ownPrefix)
+		if isChunk {
+			all = all.With(name.ChunkRef)
+		}
 		if !isChunk || !r.Days.Touch(name.ChunkRef) {
 			return nil
 		}
@@ -168,6 +173,9 @@ func (r *auditing) list(ctx context.Context, in store.ObjectStore, isOther bool)
 	})
 	if out.Err == nil && len(batch) > 0 {
 		out.Err = r.judge(ctx, &b, batch, found)
+	}
+	if all != NoDays {
+		out.Oldest = Date(all.From)
 	}
 	if days != NoDays {
 		out.From = Date(max(days.From, r.Days.From))
@@ -204,21 +212,26 @@ func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object, found
 	suspects := NewChunkSet(b, names)
 	suspects.Days = &r.Days
 	suspects.Deletions = b.MissedDeletes(objects)
-	var err error
-	if r.CountExpired {
-		if suspects, err = r.lacking(ctx, suspects); err != nil {
-			return err
-		}
-	}
-	if suspects.Cutoff, err = r.cutoffs(ctx, suspects); err != nil {
+	cutoffOf, err := r.cutoffs(ctx, suspects)
+	if err != nil {
 		return err
+	}
+	var expired sync.Map
+	suspects.Cutoff = func(name schema.ChunkName, stream labels.Labels) int64 {
+		cutoff := cutoffOf(name, stream)
+		if name.From < cutoff {
+			expired.Store(name.ChunkRef, true)
+		}
+		return cutoff
 	}
 	left, err := r.lacking(ctx, suspects)
 	if err != nil {
 		return err
 	}
-	if r.CountExpired {
-		r.result.Expired += len(suspects.Chunks) - len(left.Chunks)
+	for _, name := range suspects.Without(left).Chunks {
+		if _, ok := expired.Load(name.ChunkRef); ok {
+			r.result.Expired++
+		}
 	}
 
 	for _, name := range left.Chunks {

@@ -111,7 +111,7 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		limits := func(text string) smallStore { return from.amended("common:", "limits_config: "+text+"\ncommon:") }
 		expiring := limits("{retention_period: 24h}")
 		output := expiring.migrateTo(to, cli.ExitOK, "-write", "-verify")
-		require.Contains(t, output, "\n1 unindexed chunk left behind as expired")
+		require.Contains(t, output, "\n2 unindexed chunks left behind as expired")
 		require.NotContains(t, output, "rebuild-index", "the chunk may be another store's")
 		limits(`{retention_stream: [{selector: '{app="api"}', period: 24h}]}`).migrateTo(to, cli.ExitOK, "-verify")
 		limits(`{retention_stream: [{selector: '{app="db"}', period: 24h}]}`).migrateTo(to, cli.ExitFindings, "-verify")
@@ -192,16 +192,20 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		from.record("uploads/a.json", `{"version":1,"files":[{"table":"index_20460"}]}`)
 		from.migrateTo(to, cli.ExitOK, "-write", "-verify")
 		from.record("uploads/b.json", `{"version":1,"files":[{"table":"former_20440"}]}`)
-		require.Contains(t, from.migrateTo(to, cli.ExitFindings, "-verify"), "pass -from=2026-01-01")
+		require.Contains(t, from.migrateTo(to, cli.ExitFindings, "-verify"), "pass -from=2026-01-10")
 		from.migrateTo(to, cli.ExitOK, "-verify", "-from=2026-01-01")
 	},
 	"the bucket records that the state has moved in": func(t *testing.T, from, to smallStore) {
 		from.record("state/retention.home", `{"version":1,"id":"old","epoch":1,"state":"home"}`)
-		require.Contains(t, from.migrateTo(to, cli.ExitFindings, "-write", "-verify"), "pass -from=2026-01-01")
-		from.migrateTo(to, cli.ExitOK, "-verify", "-from=2026-01-01")
-		from.naming(t.TempDir()).amended("  - {from: 2026-01-01", "  - {from: 2025-01-01, store: tsdb, "+
-			"object_store: other, schema: v13, index: {prefix: index_, period: 24h}}\n  - {from: 2026-01-01").
-			migrateTo(to, cli.ExitOK, "-verify")
+		require.Contains(t, from.migrateTo(to, cli.ExitFindings, "-write", "-verify"), "pass -from=2026-01-10")
+		from.migrateTo(to, cli.ExitFindings, "-verify", "-from=2026-01-01")
+		from.migrateTo(to, cli.ExitOK, "-verify", "-from=2026-01-10")
+		former := newSmallStore(t, schema.StoreTSDB)
+		whole := from.naming(former.c.Bucket).amended("  - {from: 2026-01-01", "  - {from: 2025-01-01, store: tsdb, "+
+			"object_store: other, schema: v13, index: {prefix: index_, period: 24h}}\n  - {from: 2026-01-01")
+		require.Contains(t, whole.migrateTo(to, cli.ExitFindings, "-verify"), "mount its directory")
+		former.record("state/retention.home", `{"version":1,"id":"old","epoch":1,"state":"left","to":"x"}`)
+		whole.migrateTo(to, cli.ExitOK, "-verify")
 	},
 	"a period was added and taken back": func(t *testing.T, from, to smallStore) {
 		from.record("state/retention.home", `{"version":1,"id":"old","epoch":2,"state":"home"}`)
@@ -209,7 +213,7 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		from.naming(former).migrateTo(to, cli.ExitFindings, "-write", "-verify")
 		record := filepath.Join(former, "__logstore__", "state", "retention.home")
 		require.NoError(t, os.MkdirAll(filepath.Dir(record), 0o700))
-		require.NoError(t, os.WriteFile(record, []byte(`{"version":1,"id":"old","epoch":2,"state":"left"}`), 0o600))
+		require.NoError(t, os.WriteFile(record, []byte(`{"version":1,"id":"old","state":"left","to":"x"}`), 0o600))
 		from.naming(former).migrateTo(to, cli.ExitOK, "-verify")
 	},
 	"the bucket records lines in another bucket": func(t *testing.T, from, to smallStore) {
@@ -251,6 +255,11 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		text := from.with("table_manager: {retention_deletes_enabled: true, retention_period: 168h}").backUp()
 		require.Contains(t, text, "not included: 1 chunk of 2026-01-11")
 		require.NotContains(t, text, "expired")
+	},
+	"the new store's rule_path cannot be created": func(t *testing.T, from, to smallStore) {
+		before := tree(t, to.c.Bucket)
+		from.migrateTo(to.with("ruler: {rule_path: "+filepath.Join(to.config, "x")+"}"), cli.ExitFailure, "-write")
+		require.Equal(t, before, tree(t, to.c.Bucket))
 	},
 	"a rebuild has the wrong schema": func(t *testing.T, _, to smallStore) {
 		to.flush("1 ann")

@@ -1,8 +1,10 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -49,16 +51,17 @@ func (b *opened) otherStores(to *opened) (others []store.ObjectStore, failed []f
 func (b *opened) unexamined(ctx context.Context, deps migrate.Deps, to *opened, stores []fsck.Examined) ([]string, error) {
 	s := deps.From
 	var places []string
-	first, hasOtherStore := b.Periods[0].From.UTC().Format(time.DateOnly), false
+	var oldest string
+	hasOtherStore := false
 	for _, e := range stores {
 		if e.Err != nil {
 			places = append(places, fmt.Sprintf("%s, which no period uses: %v. Make it readable. If it never had "+
 				"logs of this store, %s", e.Store, e.Err, withoutStore))
 		}
-		if e.From != "" {
-			first = min(first, e.From)
+		if e.Oldest != "" {
+			hasOtherStore = hasOtherStore || oldest != ""
+			oldest = min(cmp.Or(oldest, e.Oldest), e.Oldest)
 		}
-		hasOtherStore = hasOtherStore || (e.Store != stores[0].Store && (e.From != "" || b.uses(e.Store)))
 	}
 
 	uploaded, err := shipper.RecentlyUploadedDays(ctx, b.NewestIndex())
@@ -68,17 +71,22 @@ func (b *opened) unexamined(ctx context.Context, deps migrate.Deps, to *opened, 
 	if _, err := s.ID(ctx); err != nil {
 		return nil, err
 	}
-	for _, other := range deps.Others { // It has no chunks if its period was taken back.
-		hasOtherStore = hasOtherStore || s.Home(fsck.RetentionKind).HasLeft(ctx, other.Bucket)
+	// The state moves to the object store of each new period. A store without chunks may be an empty mount point, unless
+	// it has a record of that move.
+	state := s.Home(fsck.RetentionKind)
+	for _, in := range slices.Concat(slices.Collect(maps.Values(b.Chunks)), deps.Others) {
+		hasOtherStore = hasOtherStore || state.IsNamedBy(ctx, in.Bucket)
 	}
-	// The state moves to the object store of each new period.
-	hasMoved := s.Home(fsck.RetentionKind).View().Epoch > 0
-	isEarlier := func(day int64) bool { return b.days.Contains(day) && fsck.Date(day) < first }
-	lacksFormerStore := hasMoved && !hasOtherStore && isEarlier(max(b.days.From, 0))
+	// The first period may have been edited, so the days in doubt end only with the oldest chunk.
+	lacksFormerStore := state.View().Epoch > 0 && !hasOtherStore && fsck.Date(max(b.days.From, 0)) < oldest
+	first := b.Periods[0].From.UTC().Format(time.DateOnly)
+	isEarlier := func(day int64) bool {
+		return b.days.Contains(day) && fsck.Date(day) < min(first, cmp.Or(oldest, first))
+	}
 	if lacksFormerStore || slices.ContainsFunc(uploaded, isEarlier) {
 		places = append(places, fmt.Sprintf("the days before %[1]s. The bucket records that the store has used "+
-			"another object store. Add its period to -config.file. If those days are not needed, pass -from=%[1]s",
-			first))
+			"another object store. Add its period to -config.file, or mount its directory. If those days are not "+
+			"needed, pass -from=%[1]s", cmp.Or(oldest, first)))
 	}
 
 	strays := fsck.Report{ByKind: map[fsck.Kind]int{}}

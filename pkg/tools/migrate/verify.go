@@ -41,12 +41,11 @@ func (r *run) leftBehind(ctx context.Context, there fsck.ChunkSet, unread []fsck
 	}
 	source := fsck.ChunkSet{Bucket: r.From.Bucket, Chunks: r.chunks.source.Chunks}
 	audit := fsck.Audit{
-		From:         r.From,
-		Others:       r.Others,
-		Days:         r.Days,
-		RunsSince:    r.SourceRunsSince,
-		Parallel:     r.Parallel,
-		CountExpired: true,
+		From:      r.From,
+		Others:    r.Others,
+		Days:      r.Days,
+		RunsSince: r.SourceRunsSince,
+		Parallel:  r.Parallel,
 		IsSettled: func(name schema.ChunkName) bool {
 			if _, isIndexed := source.Find(name.ChunkRef); isIndexed || !r.isSelected(name) {
 				return true
