@@ -79,7 +79,9 @@ func (e *Evaluator) successors(former []ruleID) (pairs []succession) {
 		if len(candidates) == 0 {
 			continue
 		}
-		slices.SortStableFunc(candidates, func(a, b *ruleState) int { return closeness(id, b.id) - closeness(id, a.id) })
+		slices.SortStableFunc(candidates, func(a, b *ruleState) int {
+			return cmp.Compare(closeness(id, b.id), closeness(id, a.id))
+		})
 		pairs = append(pairs, succession{
 			former: i, successor: candidates[0], others: candidates[1:], closeness: closeness(id, candidates[0].id),
 		})

@@ -48,7 +48,9 @@ func (b *opened) otherStores(to *opened) (others []store.ObjectStore, failed []f
 }
 
 // unexamined describes each place that may have lines of the source, and that the audit has not seen.
-func (b *opened) unexamined(ctx context.Context, deps migrate.Deps, to *opened, stores []fsck.Examined) ([]string, error) {
+func (b *opened) unexamined(
+	ctx context.Context, deps migrate.Deps, to *opened, stores []fsck.Examined,
+) ([]string, error) {
 	s := deps.From
 	var places []string
 	var oldest string
@@ -71,8 +73,8 @@ func (b *opened) unexamined(ctx context.Context, deps migrate.Deps, to *opened, 
 	if _, err := s.ID(ctx); err != nil {
 		return nil, err
 	}
-	// The state moves to the object store of each new period. A store without chunks may be an empty mount point, unless
-	// it has a record of that move.
+	// The state moves to the object store of each new period. A store without chunks may be an empty mount point,
+	// unless it has a record of that move.
 	state := s.Home(fsck.RetentionKind)
 	for _, in := range slices.Concat(slices.Collect(maps.Values(b.Chunks)), deps.Others) {
 		hasOtherStore = hasOtherStore || state.IsNamedBy(ctx, in.Bucket)
