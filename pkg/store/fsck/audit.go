@@ -84,8 +84,8 @@ type Audit struct {
 	RunsSince time.Time
 	// SkipTooNew leaves out the chunks that are too new to judge.
 	SkipTooNew bool
-	// MaxReads, unless it is 0, bounds the objects whose lines are compared. Those that are too new to judge have that
-	// bound for themselves, so that a busy store hides no loss.
+	// MaxReads, unless it is 0, bounds the objects of each store whose lines are compared. Those that are too new to
+	// judge have that bound for themselves, so that a busy store hides no loss.
 	MaxReads int
 	Parallel int
 }
@@ -99,16 +99,13 @@ type auditing struct {
 	expiry      *retention.Decision
 	sizeHorizon int64
 	result      Audited
-	// suspects counts the objects that are too new to judge, and the others.
-	suspects map[bool]int
 }
 
 // Run lists the object stores. The caller has refreshed From.Requests.
 func (a *Audit) Run(ctx context.Context) (Audited, error) {
 	r := &auditing{
-		Audit:    a,
-		began:    time.Now(),
-		suspects: map[bool]int{},
+		Audit: a,
+		began: time.Now(),
 		// A chunk that the compactor was about to publish is judged by its lines: it may be their only copy.
 		marked: deletionMarks{removedOnly: true},
 	}
@@ -167,12 +164,15 @@ func (r *auditing) list(ctx context.Context, in store.ObjectStore, isOther bool)
 		if len(batch) < auditBatch {
 			return nil
 		}
+		if batch = r.withinMaxReads(batch); len(batch) < auditBatch {
+			return nil
+		}
 		err = r.judge(ctx, &b, batch, found)
 		batch = batch[:0]
 		return err
 	})
 	if out.Err == nil && len(batch) > 0 {
-		out.Err = r.judge(ctx, &b, batch, found)
+		out.Err = r.judge(ctx, &b, r.withinMaxReads(batch), found)
 	}
 	if all != NoDays {
 		out.Oldest = Date(all.From)
@@ -190,19 +190,26 @@ func (r *auditing) list(ctx context.Context, in store.ObjectStore, isOther bool)
 	return out
 }
 
+// withinMaxReads returns the newest objects, and counts the others as unchecked. Copies and expired chunks stay for
+// ever, and must not keep the chunks of the last crash from being read.
+func (r *auditing) withinMaxReads(objects []Object) []Object {
+	if r.MaxReads == 0 {
+		return objects
+	}
+	slices.SortStableFunc(objects, func(x, y Object) int { return y.ModTime.Compare(x.ModTime) })
+	seen := map[bool]int{}
+	r.result.Unchecked += len(objects)
+	objects = slices.DeleteFunc(objects, func(o Object) bool {
+		isTooNew := r.isTooNew(o.ModTime)
+		seen[isTooNew]++
+		return seen[isTooNew] > r.MaxReads
+	})
+	r.result.Unchecked -= len(objects)
+	return objects
+}
+
 // judge compares the lines of some objects with the copy, and adds the objects that are left behind to found.
 func (r *auditing) judge(ctx context.Context, b *Bucket, objects []Object, found map[TenantDay]LeftBehind) error {
-	if r.MaxReads > 0 {
-		// Copies and expired chunks stay for ever. They must not keep the chunks of the last crash from being read.
-		slices.SortStableFunc(objects, func(x, y Object) int { return y.ModTime.Compare(x.ModTime) })
-		all := len(objects)
-		objects = slices.DeleteFunc(objects, func(o Object) bool {
-			isTooNew := r.isTooNew(o.ModTime)
-			r.suspects[isTooNew]++
-			return r.suspects[isTooNew] > r.MaxReads
-		})
-		r.result.Unchecked += all - len(objects)
-	}
 	names := make([]schema.ChunkName, len(objects))
 	isTooNew := map[model.ChunkRef]bool{}
 	for i, o := range objects {

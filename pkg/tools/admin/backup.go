@@ -30,7 +30,7 @@ the runtime file, the users file or rule files. Skip indexes are left out, too: 
 The command only reads the store's bucket. The store may be running or stopped, and may be Loki. With -addr, all members
 first flush the lines that they have in memory. That needs the admin scope, and the address of each member in the ring
 must be reachable. Without a flush, the output counts the chunks that the index lacks, and so the snapshot, as after a
-crash. It reads 100 of them at most, and counts the others as not checked.
+crash. It reads at most 100 in each object store, and counts the others as not checked.
 
 Snapshots share their chunks, so a run copies only the new ones. A snapshot is valid only once it is complete. The
 oldest snapshots are then removed, with the chunks that only they need. Deleted lines stay in the backup until the last

@@ -250,6 +250,24 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 		}
 		require.Regexp(t, "not included: .* of 2026-01-10 .*run logstore check", from.backUp())
 	},
+	"the leftovers of another object store hide no crash": func(t *testing.T, from, _ smallStore) {
+		former, aDayAgo := newSmallStore(t, schema.StoreTSDB), time.Now().Add(-24*time.Hour)
+		for i := range 60 {
+			require.NoError(t, os.Chtimes(former.crash(fmt.Sprint("3 old ", i)), aDayAgo, aDayAgo))
+		}
+		require.NoError(t, os.Chtimes(from.crash("9 cid"), aDayAgo, aDayAgo))
+		both := from.naming(former.c.Bucket).amended("  - {from: 2026-01-01", "  - {from: 2025-01-01, store: tsdb, "+
+			"object_store: other, schema: v13, index: {prefix: index_, period: 24h}}\n  - {from: 2026-01-01")
+		require.Regexp(t, "not included: .* to 2026-01-11", both.backUp())
+	},
+	"a rebuild cannot read the delete requests": func(t *testing.T, _, to smallStore) {
+		to.flush("1 ann")
+		requests := filepath.Join(to.c.Bucket, "index", "delete_requests", "delete_requests.gz")
+		require.NoError(t, os.MkdirAll(filepath.Dir(requests), 0o700))
+		require.NoError(t, os.WriteFile(requests, []byte("damaged"), 0o600))
+		wrong := to.amended("schema: v13", "schema: v11")
+		require.Contains(t, wrong.on(cli.ExitFindings, "rebuild-index", "-write"), "left out acme/")
+	},
 	"an older day has outlived the table manager's period": func(t *testing.T, from, _ smallStore) {
 		from.crash("9 cid")
 		text := from.with("table_manager: {retention_deletes_enabled: true, retention_period: 168h}").backUp()

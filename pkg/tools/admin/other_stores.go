@@ -82,13 +82,12 @@ func (b *opened) unexamined(
 	// The first period may have been edited, so the days in doubt end only with the oldest chunk.
 	lacksFormerStore := state.View().Epoch > 0 && !hasOtherStore && fsck.Date(max(b.days.From, 0)) < oldest
 	first := b.Periods[0].From.UTC().Format(time.DateOnly)
-	isEarlier := func(day int64) bool {
-		return b.days.Contains(day) && fsck.Date(day) < min(first, cmp.Or(oldest, first))
-	}
+	oldest = cmp.Or(oldest, first)
+	isEarlier := func(day int64) bool { return b.days.Contains(day) && fsck.Date(day) < min(first, oldest) }
 	if lacksFormerStore || slices.ContainsFunc(uploaded, isEarlier) {
 		places = append(places, fmt.Sprintf("the days before %[1]s. The bucket records that the store has used "+
 			"another object store. Add its period to -config.file, or mount its directory. If those days are not "+
-			"needed, pass -from=%[1]s", cmp.Or(oldest, first)))
+			"needed, pass -from=%[1]s", oldest))
 	}
 
 	strays := fsck.Report{ByKind: map[fsck.Kind]int{}}

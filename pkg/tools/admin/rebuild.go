@@ -187,12 +187,10 @@ func (b *opened) onlyCopies(ctx context.Context, misplaced, indexed []schema.Chu
 		return nil, nil
 	}
 	s, err := b.store()
-	if err == nil {
-		err = s.Requests.Refresh(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}
+	_ = s.Requests.Refresh(ctx) // knowDeletes has noted a failure. Deleted lines then count as only copies.
 	suspects, copies := fsck.NewChunkSet(b.Bucket, misplaced), fsck.NewChunkSet(b.Bucket, slices.Clone(indexed))
 	audit := fsck.Audit{
 		From:     s,
