@@ -32,9 +32,9 @@ layer() {
 	install -d -m 755 "$root"/{,usr,usr/bin,usr/share,usr/share/doc,usr/share/doc/logstore,etc,etc/ssl,etc/ssl/certs,etc/loki,loki}
 	# Any user may create ./data, the default of common.path_prefix. Docker copies this mode to a new volume.
 	install -d -m 1777 "$root/data"
-	# Docker looks up the names of "user:" here. Each home is /, as for a user without an entry.
-	printf '%s:x:%d:%d::/:/sbin/nologin\n' root 0 0 loki 10001 10001 nobody 65534 65534 >"$root/etc/passwd"
-	printf '%s:x:%d:\n' root 0 loki 10001 nobody 65534 nogroup 65534 >"$root/etc/group"
+	# Docker looks up the names of "user:" here. Each has the group 0 and the home /, as a user without an entry has.
+	printf '%s:x:%d:%d::/:/sbin/nologin\n' root 0 0 loki 10001 0 nobody 65534 0 >"$root/etc/passwd"
+	printf '%s:x:%d:%s\n' root 0 '' loki 10001 loki nobody 65534 nobody nogroup 65534 '' >"$root/etc/group"
 	chmod 644 "$root"/etc/{passwd,group}
 	install -d -m 1777 "$root/tmp"
 	install -m 755 "$1" "$root/usr/bin/logstore"

@@ -172,8 +172,8 @@ func TestImageRunsAsAnyUser(t *testing.T) {
 	t.Parallel()
 	im := newImage(t)
 	for file, want := range map[string][]string{
-		"passwd": {"root:x:0:0:", "loki:x:10001:10001:", "nobody:x:65534:65534:"},
-		"group":  {"root:x:0:", "loki:x:10001:", "nobody:x:65534:", "nogroup:x:65534:"},
+		"passwd": {"root:x:0:0:", "loki:x:10001:0:", "nobody:x:65534:0:"},
+		"group":  {"root:x:0:", "loki:x:10001:loki", "nobody:x:65534:nobody", "nogroup:x:65534:"},
 	} {
 		text, err := os.ReadFile(filepath.Join(im.root, "etc", file))
 		require.NoError(t, err)
