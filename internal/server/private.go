@@ -74,8 +74,8 @@ func shared(dir string, info fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	// The image's /data is sticky only so that any user can start in it.
-	isSticky := info.Mode()&fs.ModeSticky != 0 && (abs != "/data" || !imageargs.InImage())
+	// The image's /data is sticky only so that any user can start in it. If root owns it, it is the host's.
+	isSticky := info.Mode()&fs.ModeSticky != 0 && (abs != "/data" || !imageargs.InImage() || os.Geteuid() == 0)
 	if isSticky || !own(info) || systemDirectory.MatchString(abs) {
 		return errShared
 	}
