@@ -46,22 +46,35 @@ type replayed struct {
 	failure error
 }
 
+var errTooManyPoints = errors.New("too many samples")
+
 // replayDay runs the replay at the rule's interval, or at a longer step if its results are too large for that.
 func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues bool, failure error) {
 	interval := cmp.Or(time.Duration(rule.Group.Interval), rule.Options.DefaultInterval)
 	const leastStep = replayedTime / querier.MaxPoints
-	facts, err := len(a.out.Facts), a.err
-	for step := interval * (leastStep/interval + 1); ; step *= 5 {
+	longestStep := replayedTime // Beyond a window, the steps would pass over the very incident that is too large.
+	for _, r := range rangesIn(expr) {
+		longestStep = min(longestStep, r.Range)
+	}
+	facts, earlier := len(a.out.Facts), a.err
+	for step := interval * (leastStep/interval + 1); ; step = min(5*step, longestStep) {
 		if step != interval {
 			a.fact("A day has too many samples, so the rule was replayed every %s instead of every %s.", step, interval)
 		}
 		hasValues, failure = a.newReplay(rule, expr, step).run(expr)
-		if err != nil || !errors.Is(a.err, engine.ErrMaxMemory) || step > replayedTime {
-			return hasValues, failure
+		isTooLarge := earlier == nil && (errors.Is(a.err, engine.ErrMaxMemory) || errors.Is(a.err, errTooManyPoints))
+		if !isTooLarge || step >= longestStep {
+			break
 		}
 		a.out.Facts = a.out.Facts[:facts]
 		a.err = nil
 	}
+	if errors.Is(a.err, errTooManyPoints) {
+		a.out.Summary = "Its condition held for too many series to replay them."
+		a.err = nil
+		return true, failure
+	}
+	return hasValues, failure
 }
 
 func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.Duration) *replay {
@@ -106,7 +119,7 @@ func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all
 			points += len(series.Points)
 		}
 		if points > maxReplayedPoints {
-			r.err = cmp.Or(r.err, engine.ErrMaxMemory)
+			r.err = cmp.Or(r.err, errTooManyPoints)
 			return nil, nil
 		}
 		all = append(all, matrix...)

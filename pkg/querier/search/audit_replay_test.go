@@ -139,6 +139,12 @@ func TestReplayIsBounded(t *testing.T) {
 	require.Regexp(t, "highest value", got.Facts)
 	require.Empty(t, got.Unchecked)
 	require.Empty(t, got.Warnings)
+
+	rule.Group.Rules[0].Expr += ` or sum(count_over_time({service_name="auth"} [30s])) > 0`
+	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Contains(t, got.Summary, "too many series", "no step may be longer than a window")
+	require.Empty(t, got.Unchecked)
 }
 
 func TestReplaySettings(t *testing.T) {
