@@ -83,9 +83,8 @@ func (as alerts) advance(found alerts, r *Rule, ts time.Time) (changed bool) {
 				changed = true
 			}
 			if a.State != Inactive {
-				a.State, a.ResolvedAt, changed = Inactive, ts, true
-				// The resolution is due at once, even if the alert was sent between ts and this late evaluation.
-				a.LastSentAt = time.Time{}
+				a.resolve(ts)
+				changed = true
 			}
 			continue
 		}
@@ -94,6 +93,12 @@ func (as alerts) advance(found alerts, r *Rule, ts time.Time) (changed bool) {
 		changed = changed || a.State != before
 	}
 	return changed
+}
+
+func (a *Alert) resolve(ts time.Time) {
+	a.State, a.ResolvedAt = Inactive, ts
+	// The resolution is due at once, even if the alert was sent between ts and this late evaluation.
+	a.LastSentAt = time.Time{}
 }
 
 // trackDelivery notes which alerts have been delivered since they began to fire. It returns the number of those that

@@ -23,7 +23,7 @@ func (e *Evaluator) Due(now time.Time) []DueAlert {
 	var out []DueAlert
 	for _, st := range e.rules {
 		for h, a := range st.active {
-			if !a.needsSending(now, e.opts.ResendDelay) || a.State == Inactive && e.isActiveLocked(h) {
+			if !a.needsSending(now, e.opts.ResendDelay) || a.State == Inactive && e.firesLocked(h) {
 				continue
 			}
 			a.LastSentAt = now
@@ -35,12 +35,11 @@ func (e *Evaluator) Due(now time.Time) []DueAlert {
 	return out
 }
 
-// isActiveLocked reports whether any rule has the alert with a hash, pending, firing or offered. No other rule may then
-// resolve it, because Alertmanager knows an alert only by its labels.
-func (e *Evaluator) isActiveLocked(h uint64) bool {
-	return slices.ContainsFunc(e.rules, func(st *ruleState) bool {
-		return st.offered[h] != nil || st.active[h] != nil && st.active[h].State != Inactive
-	})
+// firesLocked reports whether any rule fires the alert with a hash, or may take it over. No other rule may then resolve
+// it, because Alertmanager knows an alert only by its labels.
+func (e *Evaluator) firesLocked(h uint64) bool {
+	fires := func(a *Alert) bool { return a != nil && a.State == Firing }
+	return slices.ContainsFunc(e.rules, func(st *ruleState) bool { return fires(st.active[h]) || fires(st.offered[h]) })
 }
 
 // ConfirmResolutions notes that the alerts which Due has returned so far have arrived. Snapshots then leave out the

@@ -217,7 +217,7 @@ func (e *Evaluator) evalRule(ctx context.Context, st *ruleState, ts time.Time, q
 	if interrupted := err != nil && ctx.Err() != nil; !interrupted {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		clear(st.offered)
+		e.endOffersLocked(st, ts)
 		st.recordAlerts(ts.Add(-e.offset()), res)
 	}
 	return err
@@ -273,11 +273,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for h, a := range st.offered {
-		if found[h] != nil {
-			st.active.inherit(a)
-		}
-	}
+	st.takeOffers(found)
 	err = result.applyGaps(st.active, found)
 	if st.skipping = ""; result.skipsLines {
 		st.skipping = st.readings.skipping

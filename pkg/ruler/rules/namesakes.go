@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 )
@@ -47,20 +48,17 @@ func (st *ruleState) hasNamesakeIn(g *Group) bool {
 	return false
 }
 
-// succession says that a rule goes on with the state of the former rule at an index.
+// succession says which rule goes on with the state of a former rule.
 type succession struct {
-	former    int
+	// successor is nil if the former rule was removed.
 	successor *ruleState
-	closeness int
-	// others are the candidates that were not chosen.
-	others []*ruleState
+	// candidates are the rules that may be the former one.
+	candidates []*ruleState
 }
 
-// successors returns a successor for each former rule that has one, the closest pairs last.
-//
-// The successor is the namesake with the same expression. If there is none, it is the closest of the namesakes that are
-// new or edited. That one may succeed several rules, and resolves those of their alerts that no candidate finds.
-func (e *Evaluator) successors(former []ruleID) (pairs []succession) {
+// successions returns the succession of each former rule. Its candidates are the namesakes with the same expression, or
+// else those that are new or edited. The closest pairs are made first, and no rule succeeds two others.
+func (e *Evaluator) successions(former []ruleID) []succession {
 	existed := map[[2]string]bool{}
 	for _, id := range former {
 		existed[[2]string{id.name(), id.Expr}] = true
@@ -69,34 +67,50 @@ func (e *Evaluator) successors(former []ruleID) (pairs []succession) {
 	for _, st := range e.rules {
 		namesakes[st.id.name()] = append(namesakes[st.id.name()], st)
 	}
+	type pair struct {
+		former, closeness int
+		rule              *ruleState
+	}
+	var pairs []pair
+	out := make([]succession, len(former))
 	for i, id := range former {
 		all := namesakes[id.name()]
-		candidates := slices.DeleteFunc(slices.Clone(all), func(st *ruleState) bool { return st.id.Expr != id.Expr })
-		if len(candidates) == 0 {
-			isTaken := func(st *ruleState) bool { return existed[[2]string{id.name(), st.id.Expr}] }
-			candidates = slices.DeleteFunc(slices.Clone(all), isTaken)
+		isKept := slices.ContainsFunc(all, func(st *ruleState) bool { return st.id.Expr == id.Expr })
+		for _, st := range all {
+			isEdited := !existed[[2]string{id.name(), st.id.Expr}]
+			// The state of older releases has only the position.
+			if st.id.Expr == id.Expr || isEdited && !isKept && (id.Expr != "" || id.Key == st.id.Key) {
+				out[i].candidates = append(out[i].candidates, st)
+				pairs = append(pairs, pair{former: i, rule: st, closeness: closeness(id, st.id)})
+			}
 		}
-		if len(candidates) == 0 {
-			continue
-		}
-		slices.SortStableFunc(candidates, func(a, b *ruleState) int {
-			return cmp.Compare(closeness(id, b.id), closeness(id, a.id))
-		})
-		pairs = append(pairs, succession{
-			former: i, successor: candidates[0], others: candidates[1:], closeness: closeness(id, candidates[0].id),
-		})
 	}
-	slices.SortStableFunc(pairs, func(a, b succession) int { return cmp.Compare(a.closeness, b.closeness) })
-	return pairs
+	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(b.closeness, a.closeness) })
+	isTaken := map[*ruleState]bool{}
+	for _, p := range pairs {
+		if out[p.former].successor == nil && !isTaken[p.rule] {
+			out[p.former].successor = p.rule
+			isTaken[p.rule] = true
+		}
+	}
+	return out
 }
 
-var quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)+"`)
+var (
+	quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	nameOrWord = regexp.MustCompile(`[\pL\w-]+`)
+)
 
-// closeness ranks two namesakes by the quoted texts of the former that the other still has, because these say which
-// lines a rule is about. Their position breaks a tie.
+// quotedWords returns the words of an expression that say which lines it is about.
+func quotedWords(expr string) []string {
+	return nameOrWord.FindAllString(strings.Join(quotedText.FindAllString(expr, -1), ""), -1)
+}
+
+// closeness ranks two namesakes by the quoted words of the former that the other still has, and then by position.
 func closeness(former, other ruleID) (rank int) {
-	for _, text := range quotedText.FindAllString(former.Expr, -1) {
-		if strings.Contains(other.Expr, text[1:len(text)-1]) {
+	kept := quotedWords(other.Expr)
+	for _, word := range quotedWords(former.Expr) {
+		if slices.Contains(kept, word) {
 			rank += 2
 		}
 	}
@@ -106,22 +120,40 @@ func closeness(former, other ruleID) (rank int) {
 	return rank
 }
 
-// handOver gives an alert of the former rule to the successor. That choice is a guess, so the other candidates go on
+// handOver gives an alert of the former rule to its successor. That choice is a guess, so the other candidates go on
 // with the alert, too, if their first evaluation finds it.
 func (s succession) handOver(a *Alert) {
-	s.successor.active.inherit(a)
-	if a.State == Inactive {
-		return
+	if s.successor != nil {
+		s.successor.active[a.Labels.Hash()] = a
 	}
-	for _, st := range s.others {
-		st.offered.inherit(new(*a))
+	s.offer(a)
+}
+
+func (s succession) offer(a *Alert) {
+	for _, st := range s.candidates {
+		if h := a.Labels.Hash(); a.State != Inactive && st.active[h] != a {
+			st.offered[h] = new(*a)
+		}
 	}
 }
 
-// inherit adds the alert of a former rule. Of two alerts with the same labels, the one in the greater state stays.
-func (as alerts) inherit(a *Alert) {
-	h := a.Labels.Hash()
-	if as[h] == nil || a.State >= as[h].State {
-		as[h] = a
+// takeOffers goes on with the offered alerts that an evaluation has found, unless the rule has them itself.
+func (st *ruleState) takeOffers(found alerts) {
+	for h, a := range st.offered {
+		if found[h] != nil && (st.active[h] == nil || st.active[h].State == Inactive) {
+			st.active[h] = a
+		}
+	}
+}
+
+// endOffersLocked follows a rule's evaluation. It resolves the offered alerts that no rule has taken or still may.
+func (e *Evaluator) endOffersLocked(st *ruleState, ts time.Time) {
+	for h, a := range st.offered {
+		delete(st.offered, h)
+		isKnown := func(other *ruleState) bool { return other.active[h] != nil || other.offered[h] != nil }
+		if a.State == Firing && !slices.ContainsFunc(e.rules, isKnown) {
+			a.resolve(ts)
+			st.active[h] = a
+		}
 	}
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -122,4 +123,49 @@ func TestAlertIsNotResolvedBeforeAllEditedNamesakesHaveRun(t *testing.T) {
 		return onlyShopFails(ctx, text, ts)
 	})
 	require.Empty(t, w.changes)
+}
+
+func TestEditedNamesakeHoldsNoAlertOfARemovedOne(t *testing.T) {
+	fails := func(context.Context, string, time.Time) ([]Sample, error) { return nil, errors.New("failed") }
+	for _, change := range []func(*watched, Group, time.Time){(*watched).edit, (*watched).restart} {
+		for _, query := range []QueryFunc{onlyShopFails, fails} {
+			w := firingShop(t, "shop>0 mail>0 shopping>0")
+			g := namesakesOf("mail>1")
+			g.Rules[0].KeepFiringFor = Duration(time.Hour)
+			change(w, g, epoch)
+			w.evaluate(epoch, query)
+			require.Empty(t, w.firing)
+		}
+	}
+}
+
+func TestAlertOutlastsTwoEditsInARow(t *testing.T) {
+	w := firingShop(t, "shop|cart>0")
+	w.edit(namesakesOf("cart>0 shop>0"), epoch)
+	w.edit(namesakesOf("cart>1 shop>1"), epoch)
+	w.evaluate(epoch, onlyShopFails)
+	require.Empty(t, w.changes)
+}
+
+func TestNamesakesKeepTheirOwnWaits(t *testing.T) {
+	group := func(words string) Group {
+		g := namesakesOf(words)
+		g.Rules[0].For = Duration(time.Hour)
+		return g
+	}
+	onlySlow := func(ctx context.Context, text string, ts time.Time) ([]Sample, error) {
+		return onlyShopFails(ctx, strings.Repeat(text, 1-strings.Count(text, "100")), ts)
+	}
+	w := watch(t, group("shop>1 shop>100"), 0)
+	w.evaluate(epoch.Add(-3*time.Minute), onlySlow)
+	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+	w.edit(group("shop>2 shop>101"), epoch)
+	w.evaluate(epoch, onlyShopFails)
+	require.Empty(t, w.firing)
+	w.evaluate(epoch.Add(time.Minute), onlyShopFails)
+	require.Len(t, w.firing, 1)
+	w.evaluate(epoch.Add(2*time.Minute), func(ctx context.Context, text string, ts time.Time) ([]Sample, error) {
+		return onlySlow(ctx, strings.Replace(text, "101", "100", 1), ts)
+	})
+	require.Empty(t, w.firing, "a pending alert holds up no resolution")
 }

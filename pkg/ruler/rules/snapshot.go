@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"math"
@@ -123,10 +124,16 @@ func (e *Evaluator) CopyState(from *Evaluator, ts time.Time) []Sample {
 			e.rules[i].history = old.history
 		}
 	}
-	for _, pair := range e.successors(former) {
-		st, old := pair.successor, from.rules[pair.former]
+	for i, s := range e.successions(former) {
+		st, old := s.successor, from.rules[i]
+		for _, a := range old.offered {
+			s.offer(a)
+		}
 		for _, a := range old.active {
-			pair.handOver(a)
+			s.handOver(a)
+		}
+		if st == nil {
+			continue
 		}
 		maps.Copy(st.series, old.series)
 		st.history = old.history
@@ -136,7 +143,7 @@ func (e *Evaluator) CopyState(from *Evaluator, ts time.Time) []Sample {
 		old.active, old.series = alerts{}, nil
 	}
 	for _, old := range from.rules {
-		maps.DeleteFunc(old.active, func(h uint64, _ *Alert) bool { return e.isActiveLocked(h) })
+		maps.DeleteFunc(old.active, func(h uint64, _ *Alert) bool { return e.firesLocked(h) })
 	}
 	var out []Sample
 	for _, st := range from.rules {
@@ -160,16 +167,22 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 		former = append(former, s.Rules[i].ruleID)
 	}
 	e.last = s.Last
-	for _, pair := range e.successors(former) {
-		st, rs := pair.successor, &s.Rules[pair.former]
+	for i, next := range e.successions(former) {
+		st, rs := next.successor, &s.Rules[i]
+		if tolerated && len(next.candidates) > 0 {
+			for _, a := range rs.Alerts {
+				rule := cmp.Or(st, next.candidates[0])
+				next.handOver(rule.restored(a, down, e.interval, e.opts.GracePeriod, s.Last, ts))
+			}
+		}
+		if st == nil {
+			continue
+		}
 		if st.history = rs.History; !tolerated {
 			continue
 		}
 		if rs.Error != "" && rs.FailedExpr == st.rule.Expr {
 			st.err, st.last = errors.New(rs.Error), s.Last
-		}
-		for _, a := range rs.Alerts {
-			pair.handOver(st.restored(a, down, e.interval, e.opts.GracePeriod, s.Last, ts))
 		}
 		for _, set := range rs.Series {
 			st.series[string(set.Bytes(nil))] = set
