@@ -35,3 +35,15 @@ func (as alerts) series(least State) seriesSet {
 	}
 	return set
 }
+
+// takePending removes the pending alerts of some series, and returns them.
+func (as alerts) takePending(of seriesSet) alerts {
+	taken := alerts{}
+	for h, a := range as {
+		if len(of) > 0 && a.State == Pending && of.has(Sample{Labels: a.Series}) {
+			taken[h] = a
+			delete(as, h)
+		}
+	}
+	return taken
+}

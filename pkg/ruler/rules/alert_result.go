@@ -29,6 +29,8 @@ type alertResult struct {
 	expr syntax.Expr
 	// skipsLines is set if lines that cannot be parsed were left out.
 	skipsLines bool
+	// unconfirmed has the series that were left out of the samples, because only skipping lines has produced them.
+	unconfirmed seriesSet
 	// lacksData is set if the store may have missed lines. Skipped lines and series do not count: it has seen them.
 	lacksData bool
 	// warnings say what the result lacks.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"net/url"
 	"slices"
@@ -278,7 +279,9 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	if st.skipping = ""; result.skipsLines {
 		st.skipping = st.readings.skipping
 	}
+	waiting := st.active.takePending(result.unconfirmed)
 	res.Changed = st.active.advance(found, &st.rule, ts) || res.Changed
+	maps.Copy(st.active, waiting)
 	undelivered, changed := st.active.trackDelivery(e.opts.DeliveredSince)
 	res.Changed = res.Changed || changed
 	st.history = st.history.withUndelivered(undelivered, ts).after(st.active, ts)

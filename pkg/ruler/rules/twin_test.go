@@ -230,17 +230,17 @@ func TestRuleFiresAndResolvesAsItsMendedTwin(t *testing.T) {
 	}
 }
 
-func TestSkippedLinesDoNotCompleteTheWaitOfALowCount(t *testing.T) {
+func TestSkippedLinesNeitherCompleteNorRestartTheWaitOfALowCount(t *testing.T) {
 	source := enginetest.New(enginetest.Options{})
 	rule := Rule{Alert: "A", Expr: `sum(count_over_time({app="shop"} | json | result!="none" [1m])) < 5`}
 	rule.For = Duration(2 * time.Minute)
 	w := watch(t, Group{Name: "g", Rules: []Rule{rule}}, 0)
-	for minute, plainLines := range []int{9, 0, 9, 9, 9, 0, 0, 0, 9} {
+	for minute, plainLines := range []int{9, 0, 9, 9, 9, 0, 9} {
 		ts := epoch.Add(time.Duration(minute) * time.Minute)
 		for i, line := range append(slices.Repeat([]string{"plain"}, plainLines), `{"result":"ok"}`) {
 			source.Add(labels.FromStrings("app", "shop"), model.Entry{Timestamp: ts.UnixNano() - int64(i), Line: line})
 		}
 		w.evaluate(ts, queryOver(source))
-		require.Equal(t, minute >= 7, len(w.firing) > 0, minute)
+		require.Equal(t, minute >= 5, len(w.firing) > 0, minute)
 	}
 }

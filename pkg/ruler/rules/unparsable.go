@@ -18,8 +18,8 @@ import (
 // text changes, so caches and members of other releases need to know nothing of that.
 //
 // Skipping lines can itself fire a rule: absent_over_time, a count below a threshold, or the right side of unless
-// would report that a service is silent while it prints stack traces. So a series gets an alert only if the rule also
-// returns it when these lines are counted. An alert that fires goes on: a stack trace is no sign of recovery.
+// would report that a service is silent while it prints stack traces. So an alert begins to wait or to fire only if the
+// rule also returns it when these lines are counted. Otherwise it stays as it is: a stack trace is no sign of recovery.
 
 // queryAlerts runs the query of an alerting rule. firing has the series of its firing alerts.
 func (st *ruleState) queryAlerts(
@@ -61,7 +61,13 @@ func (st *ruleState) queryAlerts(
 		for _, s := range counted {
 			confirmed.add(s.Labels)
 		}
-		res.samples = slices.DeleteFunc(res.samples, func(s Sample) bool { return isNew(s) && !confirmed.has(s) })
+		res.unconfirmed = seriesSet{}
+		for _, s := range res.samples {
+			if isNew(s) && !confirmed.has(s) {
+				res.unconfirmed.add(s.Labels)
+			}
+		}
+		res.samples = slices.DeleteFunc(res.samples, res.unconfirmed.has)
 	}
 	res.expr = st.readings.expr
 	res.skipsLines = true
