@@ -21,6 +21,9 @@ var (
 		`|\| label_format \w+="")`)
 	// notATerm matches what continues or ends LogQL, and what is more likely a mistake in LogQL than a term.
 	notATerm = regexp.MustCompile(`^(?:$|[|,){}=<>~]|![=~>]|\[\d\w*\]|(?i:and|or)(?:[^\pL\w]|$))`)
+	// detachedUnit matches the end of "took > 1 s". As a term, the unit would be a word of nearly every line.
+	detachedUnit = regexp.MustCompile(
+		`(?i)^\d\s+(?:[nuµm]?s|[mhd]|[kmgt]?i?b|(?:sec|second|min|minute|byte)s?)(?:[\s|)]|$)`)
 )
 
 // BeginsWithTerm reports whether the text after a filter of LogQL begins with a term.

@@ -65,7 +65,8 @@ func cutStages(text string) (logQL, rest string) {
 		rest = text[end+len(logQLSpace.FindString(text[end:])):]
 		next := logQLToken.FindString(rest)
 		from := len(text) - len(rest)
-		termFollows := end == filterEnd && from > end && BeginsWithTerm(rest)
+		termFollows := end == filterEnd && from > end && BeginsWithTerm(rest) &&
+			!detachedUnit.MatchString(text[end-1:])
 		switch {
 		case next == "", open == 0 && (next == ")" || termFollows || BeginsWithPipe(rest)):
 			return text[:end], rest

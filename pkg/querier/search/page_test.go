@@ -22,3 +22,15 @@ func TestSearchOrLogQL(t *testing.T) {
 		}
 	}
 }
+
+func TestUnitAfterABlankIsNoTerm(t *testing.T) {
+	for _, filter := range []string{"took > 1 s", "took < 500 ms", "size > 1.5 MiB", "took > 2 seconds"} {
+		require.True(t, IsLogQL(`{a="b"} | json | `+filter), filter)
+		_, err := Parse(`{a="b"} | json | ` + filter + " | stats count()")
+		require.Error(t, err, filter)
+	}
+	for _, filter := range []string{"took > 1 slow", "took > 1s m", `took > 1 "ms"`, "took > 1 s:2"} {
+		_, err := Parse(`{a="b"} | json | ` + filter + " | stats count()")
+		require.NoError(t, err, filter)
+	}
+}

@@ -28,10 +28,14 @@ const value = String.raw`\s*(?:""|ip\s*\(\s*""\s*\)|[-+]?\s*\.?\d[\p{L}\w.+-]*)`
 const labelFilter = String.raw`\|(?:[\s(),]*(?:(?:and|or)[\s(]+)?[\p{L}_][\p{L}\w]*\s*(?:[=!]~|[=!<>]=?)${value})+[\s)]*`;
 const filter = new RegExp(String.raw`[|!][=~>]${value}(?:\s*or${value})*|${labelFilter}|\| label_format \w+=""`, 'giu');
 const term = /^\s+(?![\s|,){}=<>~]|![=~>]|\[\d\w*\]|(and|or)(?![\p{L}\w])|$)/iu;
+const detachedUnit = /^\d\s+([nuµm]?s|[mhd]|[kmgt]?i?b|(sec|second|min|minute|byte)s?)([\s|)]|$)/i;
 
 function hasTermAfterFilter(bare: string): boolean {
   const code = bare.replace(/(#|\/\/).*|\/\*[\s\S]*?\*\//g, ' ');
-  return [...code.matchAll(filter)].some((m) => term.test(code.slice(m.index + m[0].trimEnd().length)));
+  return [...code.matchAll(filter)].some((m) => {
+    const end = m.index + m[0].trimEnd().length;
+    return term.test(code.slice(end)) && !detachedUnit.test(code.slice(end - 1));
+  });
 }
 
 // isSearch tells a search from LogQL, which has a selector or begins with a function. A search may begin with a
