@@ -1,8 +1,6 @@
 package pipeline
 
 import (
-	"strings"
-
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
@@ -97,11 +95,10 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 	var c column.Column
 	encoded := b.Outlines(outlineVersion)
 	marked := encoded != nil
+	isCurrent := marked
 	for i := 0; encoded == nil && i < len(olderVersions); i++ {
 		encoded = b.Outlines(olderVersions[i])
 		marked = i == 0
-		// Blocks with the oldest versions may have no keys of words in their filter, and would all be read.
-		out.stale = marked && encoded != nil && b.MayContain(misreadLines)
 	}
 	if !c.DecodeValues(encoded) {
 		return blockOutline{}
@@ -116,8 +113,12 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 		regular := o.is(logline.JSON) || (marked && o.isRegular())
 		out.irregular = out.irregular || !regular
 		out.regularLogfmt = out.regularLogfmt || (regular && o.is(logline.Logfmt))
-		out.requests = out.requests || out.stale || o.status() != ""
-		out.others = out.others || out.stale || o.status() == ""
+		out.requests = out.requests || o.status() != ""
+		out.others = out.others || o.status() == ""
+	}
+	// Blocks with the oldest versions may have no keys of words in their filter, and would all be read.
+	if !isCurrent && marked && out.looksMisread(b.Entries) && b.MayContain(misreadLines) {
+		out.stale, out.requests, out.others = true, true, true
 	}
 	return out
 }
@@ -128,22 +129,20 @@ func mayJoinValues(b *skipindex.Block) bool {
 	return o.column == nil || o.irregular
 }
 
-// misreadLines holds for each block with a line whose status is wrong in outlines up to version 3. Such a line is a
-// request of ASP.NET Core, or has one of Squid's hierarchy codes. Each code adds false positives, so TCP_MISS
-// stands for those with a prefix, and for those of a peer that has reported a hit.
-var misreadLines = func() []skipindex.Predicate {
-	const squid = `HIER_NONE HIER_DIRECT NONE DIRECT ORIGINAL_DST PINNED CARP STANDBY_POOL SOURCE_FASTEST TCP_MISS
-		DEFAULT_PARENT SINGLE_PARENT FIRSTUP_PARENT ANY_OLD_PARENT
-		FIRST_PARENT_MISS CLOSEST_PARENT_MISS CLOSEST_PARENT CLOSEST_DIRECT NO_DIRECT_FAIL ROUNDROBIN_PARENT
-		USERHASH_PARENT SOURCEHASH_PARENT`
-	either := skipindex.Predicate{
-		skipindex.Text("Request starting HTTP/", false),
-		skipindex.Text("Request finished HTTP/", false),
-	}
-	for code := range strings.FieldsSeq(squid) {
-		either = append(either, skipindex.Text(" "+code+"/", false))
-	}
-	return []skipindex.Predicate{either}
-}()
+// misreadLines holds for nearly each block with lines whose status is wrong in outlines up to version 3. Each text costs
+// a zone of the filters, so Squid's rarer codes are left out.
+var misreadLines = []skipindex.Predicate{{
+	skipindex.Text("Request finished HTTP/", false),
+	skipindex.Text(" HIER_DIRECT/", false),
+	skipindex.Text(" HIER_NONE/", false),
+	skipindex.Text(" TCP_MISS/", false),
+}}
+
+// looksMisread spares most blocks the reading of their filter. Squid's lines are text, of which few seemed to have a
+// request, and the requests of ASP.NET Core stand among other lines. A few lines show neither.
+func (o *blockOutline) looksMisread(entries int) bool {
+	const few = 8
+	return (o.text || o.requests) && (o.others || entries < few)
+}
 
 func isStale(b skipindex.Block) bool { return b.Outlines(outlineVersion) == nil && outlineOf(&b).stale }

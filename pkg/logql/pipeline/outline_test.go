@@ -2,7 +2,9 @@ package pipeline
 
 import (
 	"encoding/json"
+	"math/bits"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -77,7 +79,7 @@ func TestOlderOutlinesOfMisreadLines(t *testing.T) {
 	const version = "3"
 	for line, stored := range map[string]string{
 		"1.1 4 ::1 TCP_MISS/502 18265 GET http://a/b - HIER_DIRECT/::1 -":                "t",
-		"1.1 4 ::1 TCP_REFRESH_FAIL_ERR/502 404 GET http://a/b - FIRSTUP_PARENT/p -":     "t404",
+		"1.1 4 ::1 TCP_MISS/502 404 GET http://a/b - FIRSTUP_PARENT/p -":                 "t404",
 		"Request finished HTTP/2 POST http://a/b - 301 - 502 - - 2ms":                    "t301",
 		`{"log":"Request finished HTTP/2 POST http://a/b text/plain 301 - 502 - - 2ms"}`: "j301",
 	} {
@@ -85,6 +87,14 @@ func TestOlderOutlinesOfMisreadLines(t *testing.T) {
 		require.True(t, filter.MayMatch(nil, stream, block), line)
 		require.True(t, filter.columns.KeyParts([]skipindex.Block{*block}).Has(skipindex.Wanted(misreadLines)))
 	}
+
+	// The filters of an access log and of JSON without requests are not read.
+	for _, stored := range []string{"t200", "j"} {
+		lines := slices.Repeat([]string{"x TCP_MISS/1"}, 20)
+		block := blockWithOutlines(batchOfLines(lines...), version, column.AppendConstant(nil, stored, len(lines)))
+		require.False(t, isStale(*block), stored)
+	}
+	require.LessOrEqual(t, bits.OnesCount64(uint64(skipindex.Wanted(misreadLines))), 4)
 
 	// Other blocks are still ruled out by their outlines.
 	block := blockWithOutlines(batchOfLines("GET /a 200 502"), version, column.AppendConstant(nil, "t200", 1))
