@@ -41,7 +41,7 @@ func findRequest(line string, m *miner.Miner) (r request, withMessage bool) {
 		from, to = at.From, at.To
 	}
 	text := []byte(line[from:to])
-	if a, ok := logline.ParseAccess(text); ok {
+	if a, ok := logline.ParseAccess(text); ok && !a.IsForwarded {
 		// The method and the path are slices of text, so their capacities tell their offsets.
 		start, path := from+cap(text)-cap(a.Method), from+cap(text)-cap(a.Path)
 		p, route := pathPiece(line, start, path)

@@ -146,6 +146,7 @@ func TestWildcardsExtractTheirValues(t *testing.T) {
 		{"2026-03-14 12:00:00 ERROR lost packets: #\n\tat send", 0, "packets", true},
 		{`{"user":"root","msg":"say \"hi\" to user USER now","n":#}`, 0, "user_2", false},
 		{`"GET /orders/# HTTP/1.1" 200 5`, 0, "orders", false},
+		{`::1 - - [04/Jan/2027:14:34:00 +0000] "GET /# HTTP/1.1" 200 5`, 0, "value", false},
 		{`"GET /orders/#/items HTTP/1.1" 200 5`, 0, "orders", false},
 		{`"GET /find?USER HTTP/1.1" 200 #`, 0, "find", false},
 	} {
@@ -167,6 +168,17 @@ func TestWildcardsExtractTheirValues(t *testing.T) {
 			require.Equal(t, Wildcard{Name: c.name, Stage: w.Stage, Number: c.isNumber}, w, c.format)
 			require.Equal(t, want, s.counts(t, everything+" "+w.Stage, w.Name), w.Stage)
 		}
+	}
+}
+
+func TestHostsOfAForwardProxyAreNoRoutes(t *testing.T) {
+	s := newShop()
+	for i := range 200 {
+		const line = "1.1 4 ::1 TCP_MISS/200 5000 GET http://%s.example/ - HIER_DIRECT/::1 text/html"
+		s.write("web", time.Duration(i), "info", fmt.Sprintf(line, users[i%len(users)]))
+	}
+	for _, p := range s.described(t, everything) {
+		require.Empty(t, p.Path, p.Text)
 	}
 }
 

@@ -58,6 +58,9 @@ func wildcardsOf(p *Pattern, m *miner.Miner, labelNames map[string]bool) []Wildc
 		prefix, _, _ := strings.Cut(p.Path, miner.Wildcard)
 		out = append(out, f.within(p.Path, `[^\s"]+`, func(line string) string {
 			path := line[max(0, strings.Index(line, prefix)):]
+			if at := strings.Index(line, message+" "+prefix); at >= 0 { // A short prefix is also in the date.
+				path = line[at+len(message+" "):]
+			}
 			return path[:strings.IndexAny(path+" ", " \t\r\n\"")]
 		})...)
 	}

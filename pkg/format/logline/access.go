@@ -25,6 +25,7 @@ func parseAccess(line []byte, last Part) (a Request, ok bool) {
 	}
 	a.Method = line[start:end]
 	status, isKnown := squidStatus(line[:start], line[end:])
+	a.IsForwarded = isKnown
 	i := targetAfter(line, end)
 	end = i
 	for end < len(line) && line[end] > ' ' && line[end] != '"' {

@@ -28,6 +28,8 @@ type Request struct {
 	UserAgent []byte
 	// InText is set if the parts have no names of their own in the line.
 	InText bool
+	// IsForwarded is set for the log of a forward proxy, whose targets are on any host, and so are no routes.
+	IsForwarded bool
 
 	// bareUnit is the unit that the format gives a duration in the text, or 0 if the unit is written.
 	bareUnit time.Duration
