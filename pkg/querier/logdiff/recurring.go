@@ -21,10 +21,10 @@ const (
 	maxSearched = 20
 	// maxUnsplit is the longest range that is searched in one run. Each split would wait for the bucket again.
 	maxUnsplit = 6 * time.Hour
-	// A line is routine if it also occurs in each of the routinePeriods periods before it. The period allows for a
-	// quarter-hourly job that is late. Fewer periods would make a routine of three releases in a row.
-	routinePeriod  = int64(16 * time.Minute)
-	routinePeriods = 3
+	// A line is routine if it has never paused for more than routinePause in the routineTime before. The pause allows
+	// for a quarter-hourly job that is late. A shorter time would make a routine of a busy hour of releases.
+	routinePause = int64(16 * time.Minute)
+	routineTime  = int64(75 * time.Minute)
 	// maxRoutineSearches limits the queries of one comparison. Further events are listed unchecked.
 	maxRoutineSearches = 50
 )
@@ -103,7 +103,7 @@ func (t *table) isRoutine(e *Event) bool {
 	t.routineSearches++
 	query := t.selected(t.services[e.Service]) + " |> " + strconv.Quote(e.pattern.message.Words())
 	var entries []engine.LogEntry
-	for _, stream := range t.search(query, TimeRange{e.at - routinePeriods*routinePeriod, e.at + 1}) {
+	for _, stream := range t.search(query, TimeRange{e.at - routineTime, e.at + 1}) {
 		entries = append(entries, stream.Entries...)
 	}
 	own := slices.IndexFunc(entries, func(l engine.LogEntry) bool { return l.Timestamp == e.at })
@@ -112,13 +112,19 @@ func (t *table) isRoutine(e *Event) bool {
 	}
 	// Whole lines are compared, because jobs may share a message and differ in a field.
 	words := constantWords(entries[own].Line)
-	periods := map[int64]bool{}
+	times := []int64{e.at - routineTime}
 	for _, l := range entries {
-		if l.Timestamp < e.at && slices.Equal(words, constantWords(l.Line)) {
-			periods[(e.at-1-l.Timestamp)/routinePeriod] = true
+		if slices.Equal(words, constantWords(l.Line)) {
+			times = append(times, l.Timestamp)
 		}
 	}
-	return len(periods) == routinePeriods
+	slices.Sort(times)
+	for i := 1; i < len(times); i++ {
+		if times[i]-times[i-1] > routinePause {
+			return false
+		}
+	}
+	return true
 }
 
 // constantWords returns the words of a line that are neither numbers nor parts of IDs.

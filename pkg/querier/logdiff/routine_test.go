@@ -24,12 +24,15 @@ func TestRoutineIsNoEvent(t *testing.T) {
 		"INFO checkpoint %d starting", `{"msg":"job started","run":%d}`, `msg="config reloaded" version=%d`,
 	} {
 		assert.False(t, isListed(t, format, 60, 45, 30.2, 15.5), format)
-		assert.False(t, isListed(t, format, 40, 30, 20, 10), format)
+		assert.False(t, isListed(t, format, 60, 50, 40, 30, 20, 10), format)
 
 		assert.True(t, isListed(t, format, 180, 120, 60), "hourly: %s", format)
 		assert.True(t, isListed(t, format, 60, 40, 20), "every 20 minutes: %s", format)
 	}
 	assert.True(t, isListed(t, "deployed shop v1.%d.0", 20, 10), "the third release")
+	for _, minutes := range [][]float64{{48, 40, 28, 20, 8}, {38, 31, 6}, {47, 17, 15}} {
+		assert.True(t, isListed(t, "deployed shop v1.%d.0", minutes...), "a busy hour: %v", minutes)
+	}
 	assert.True(t, isListed(t, "started pod %d", 0.3, 0.2, 0.1), "a burst")
 }
 
