@@ -126,10 +126,8 @@ func (m *manyPods) restart() logql.Queryable {
 
 func TestIDsOfManyStreamsAgainstPlain(t *testing.T) {
 	const counter = "chunk: skipped by the ID table"
-	before, pods := shortcut.Counts()[counter], 2000
-	if testing.Short() {
-		pods = 600
-	}
+	const pods = 2200 // Fewer streams are not sifted.
+	before := shortcut.Counts()[counter]
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 3) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newManyPods(t, rng, pods)
