@@ -25,7 +25,11 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 			continue
 		}
 		before := queryOf(query.Matchers, nil, query.Stages[:i]...)
-		for _, c := range filtersIn[*syntax.NumberFilter](filter.Filter) {
+		comparisons := filtersIn[*syntax.NumberFilter](filter.Filter)
+		if len(comparisons) > 1 && len(l.newest(failingAt(before, filter), 1)) == 0 { // One scan clears them all.
+			continue
+		}
+		for _, c := range comparisons {
 			unreadable := failingAt(before, &syntax.LabelFilterStage{Filter: c})
 			sample := l.newest(unreadable, 1)
 			// The rest of the filter may decide without the comparison, and later stages may remove the lines.
@@ -36,6 +40,28 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 		}
 	}
 	return notes
+}
+
+// startOfPage returns the time from which a query with a comparison has a page of lines.
+func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
+	const page = 100
+	compares := func(stage syntax.Stage) bool {
+		filter, ok := stage.(*syntax.LabelFilterStage)
+		return ok && filtersIn[*syntax.NumberFilter](filter.Filter) != nil
+	}
+	if !slices.ContainsFunc(query.Stages, compares) {
+		return l.interval.Start
+	}
+	var times []int64
+	for _, stream := range l.newest(query, page) {
+		for i := range stream.Entries {
+			times = append(times, stream.Entries[i].Timestamp)
+		}
+	}
+	if len(times) < page {
+		return l.interval.Start
+	}
+	return slices.Min(times)
 }
 
 // failingAt returns the query for those of some lines that a filter keeps with an error. A line has only its first

@@ -146,3 +146,11 @@ func TestLookupsForFailedComparisons(t *testing.T) {
 		assert.Len(t, asked, want, stages)
 	}
 }
+
+func TestListIsCheckedForFailedComparisonsOnlyInItsFirstPage(t *testing.T) {
+	s := unreadableValues(t, inBucket)
+	const lines = "service:json | json | status>=200"
+	assert.Empty(t, failuresIn(s.notes(lines)))
+	assert.NotEmpty(t, failuresIn(s.notes(lines+" | stats count()")))
+	assert.NotEmpty(t, failuresIn(s.notes(lines+" | sort n")))
+}
