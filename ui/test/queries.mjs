@@ -68,6 +68,8 @@ test('an alert would have fired when the ruler says so', () => {
     const schedule = { step: 60e3, end: example.holds.length * 60e3 - 30e3, wait, keep };
     return firings(values, rule, schedule).map((times) => times.map((ms) => ms / 60e3).join('-'));
   };
+  const long = { step: 600e3, end: 570e3, wait: 0, keep: 0 };
+  assert.deepEqual(firings([[600, '9']], {}, long), [[600e3, 600e3]], 'the long step that has begun counts');
   const examples = JSON.parse(readFileSync(new URL('../../pkg/ruler/rules/testdata/firings.json', import.meta.url)));
   for (const example of examples) {
     // The store rounds the end of the range up to a whole step.

@@ -94,16 +94,17 @@ export interface Schedule {
 // form does not ask the store, so that it follows each key. pkg/ruler/rules/testdata/firings.json ties it to the ruler.
 export function firings(values: [number, string][], rule: Meaning, { step, end, wait, keep }: Schedule) {
   const whole = (ms: number) => Math.ceil(ms / step) * step;
+  // The rule is evaluated within a long step, too, so the step that has begun counts.
+  const last = step > 60e3 ? whole(end) : end - (end % step);
   const runs: [from: number, to: number][] = [];
   for (const [seconds, text] of values) {
     const at = seconds * 1e3;
-    if (!holds(Number(text), rule) || at > end) continue;
-    const last = runs.at(-1);
-    if (!last || at > last[1]) runs.push([at + whole(wait), 0]);
+    if (!holds(Number(text), rule) || at > last) continue;
+    const before = runs.at(-1);
+    if (!before || at > before[1]) runs.push([at + whole(wait), 0]);
     const run = runs.at(-1)!;
     run[1] = at + step + (at >= run[0] ? whole(keep) : 0);
   }
-  const last = end - (end % step);
   return runs.filter(([from, to]) => from < to).map(([from, to]): [number, number] => [from, Math.min(to, last)]);
 }
 
