@@ -121,8 +121,8 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 			}
 		}
 		if want != "" {
-			a.warn("%s cannot match, because the lines now spell their levels otherwise. Did you mean %s=%q?",
-				f.Matcher, f.Name, want)
+			a.warn("%s misses lines that spell their level otherwise. Did you mean %s=%q? "+
+				"If another program writes it as the rule does, match both.", f.Matcher, f.Name, want)
 			return true
 		}
 	}

@@ -24,6 +24,10 @@ const (
 	maxFirings = 1000
 	// maxReplayedPoints bounds the time and memory of a replay. It allows for 500 alerts that fire all day.
 	maxReplayedPoints = 1_000_000
+	// templatePoints is the number of points that take as long as the expansion of a template.
+	templatePoints = 20
+	// longStep is the step from which a replay ends now, and not at a multiple of the step.
+	longStep = 6 * time.Hour
 	// stepsAtOnce is the number of steps of one query. A day of minutes takes four queries.
 	stepsAtOnce = 361
 )
@@ -87,6 +91,9 @@ func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.
 	}
 	latest := a.interval.End - int64(rule.Options.OffsetOf(&rule.Group))
 	end := time.Unix(0, latest-latest%int64(step)).UTC()
+	if step >= longStep { // The ruler may run it at any minute, and the last multiple may be most of a day ago.
+		end = time.Unix(0, latest).UTC().Truncate(time.Minute)
+	}
 	return &replay{
 		auditor: a,
 		rule:    rule,
@@ -106,19 +113,26 @@ func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all
 		length = max(length, agg.Range)
 	}
 	length = max(r.step, length.Truncate(r.step))
+	isInstant := r.step >= longStep // A range query would be moved to the multiples of its step.
+	if isInstant {
+		length = r.step
+	}
 	points := 0
 	for from := r.start; !from.After(r.end); from = from.Add(length) {
 		to := min(from.Add(length-r.step).UnixNano(), r.end.UnixNano())
 		query := engine.Query{Text: text, Expr: expr, Start: from.UnixNano(), End: to}
-		value, failure := r.ask(ctx, engine.MetricRequest{Query: query, Step: r.step})
+		value, failure := r.ask(ctx, engine.MetricRequest{Query: query, Step: r.step, Instant: isInstant})
 		if failure != nil {
 			return nil, failure
 		}
 		matrix, _ := value.(engine.Matrix)
+		if vector, ok := value.(engine.Vector); ok {
+			matrix = engine.Matrix(vector)
+		}
 		for _, series := range matrix {
 			points += len(series.Points)
 		}
-		if points > maxReplayedPoints {
+		if points*(1+templatePoints*r.rule.Group.ValueTemplates()) > maxReplayedPoints {
 			r.err = cmp.Or(r.err, errTooManyPoints)
 			return nil, nil
 		}

@@ -140,11 +140,26 @@ func TestReplayIsBounded(t *testing.T) {
 	require.Empty(t, got.Unchecked)
 	require.Empty(t, got.Warnings)
 
+	rule.Group.Rules[0].Labels = map[string]string{"size": "{{ $value }}"}
+	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Regexp(t, "replayed every 12m30s", got.Facts, "such a label may be expanded for each sample")
+
 	rule.Group.Rules[0].Expr += ` or sum(count_over_time({service_name="auth"} [30s])) > 0`
 	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	require.Contains(t, got.Summary, "too many series", "no step may be longer than a window")
 	require.Empty(t, got.Unchecked)
+}
+
+func TestReplayOfADailyRule(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.addAt(s.interval.End+int64(3*time.Hour), "shop", "ERROR")
+	rule := alertOn(`sum(count_over_time({service_name="shop"} [1d])) > 0`)
+	rule.Group.Interval = rules.Duration(24 * time.Hour)
+	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(187*time.Minute))
+	require.NoError(t, err)
+	require.Contains(t, got.Summary, "fired once")
 }
 
 func TestReplaySettings(t *testing.T) {

@@ -58,7 +58,21 @@ func Replay(
 	return fired, failure
 }
 
-var readsTime = regexp.MustCompile(`[{(|\s](query|now)\b`)
+var readsTime = regexp.MustCompile(`{{[^}]*\b(query|now)\b`)
+
+// ValueTemplates counts the labels of a group's first rule that a replay may have to expand for each sample.
+func (g *Group) ValueTemplates() (n int) {
+	for _, text := range g.labelsOf(&g.Rules[0]) {
+		if IsTemplate(text) && (readsValue(text) || readsTime.MatchString(text)) {
+			n++
+		}
+	}
+	return n
+}
+
+func readsValue(text string) bool {
+	return strings.Contains(text, "$value") || strings.Contains(text, ".Value")
+}
 
 // expansion has all that decides the result of a template. A replay meets the same ones at most of its steps.
 type expansion struct {
@@ -72,7 +86,7 @@ func (e *expander) expansionOf(text string) (key expansion, ok bool) {
 		return key, false
 	}
 	key = expansion{text: text, series: e.sample.Labels.Hash()}
-	if strings.Contains(text, "$value") || strings.Contains(text, ".Value") {
+	if readsValue(text) {
 		key.value = math.Float64bits(e.sample.Value)
 	}
 	return key, true
