@@ -129,8 +129,8 @@ func mayJoinValues(b *skipindex.Block) bool {
 	return o.column == nil || o.irregular
 }
 
-// misreadLines holds for nearly each block with lines whose status is wrong in outlines up to version 3. Each text costs
-// a zone of the filters, so Squid's rarer codes are left out.
+// misreadLines holds for nearly each block with lines whose status is wrong in outlines up to version 3. Each text
+// costs a zone of the filters, so Squid's rarer codes are left out.
 var misreadLines = []skipindex.Predicate{{
 	skipindex.Text("Request finished HTTP/", false),
 	skipindex.Text(" HIER_DIRECT/", false),
