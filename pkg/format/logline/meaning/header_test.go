@@ -47,6 +47,9 @@ func TestHeader(t *testing.T) {
 		}
 	}
 	f("Mar  7 14:05:09 web1 backup[7]: 00:07:13 elapsed", "00:07:13 elapsed", "web1 backup[7]")
+	f("2026-03-17 02:07:13 00:07:13 elapsed", "00:07:13 elapsed", "")
+	f("Mar 17 14:05:09 web1 app[7]: [INFO] 2026-03-17 14:05:09,100 listening", "listening",
+		"web1 app[7] [INFO] 2026-03-17 14:05:09,100")
 	f("2026-03-17T12:05:09.000010000Z "+day+" listening", "listening", "")
 	for _, line := range []string{"", "ERRORS are rare", "a - b", "[1,2] 3"} {
 		f(line, line, "")
