@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"logstore/internal/english"
+	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
@@ -66,8 +67,9 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 			a.fact("A day has too many samples, so the rule was replayed every %s instead of every %s.", step, interval)
 		}
 		hasValues, failure = a.newReplay(rule, expr, step).run(expr)
-		isTooLarge := earlier == nil && (errors.Is(a.err, engine.ErrMaxMemory) || errors.Is(a.err, errTooManyPoints))
-		if !isTooLarge || step >= longestStep {
+		isTooLarge := errors.Is(a.err, engine.ErrMaxMemory) || errors.Is(a.err, membudget.ErrFull) ||
+			errors.Is(a.err, errTooManyPoints)
+		if earlier != nil || !isTooLarge || step >= longestStep {
 			break
 		}
 		a.out.Facts = a.out.Facts[:facts]
