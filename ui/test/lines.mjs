@@ -17,6 +17,7 @@ test("the page tells a search from LogQL as the store does, and Grafana's gramma
   const { search, logql } = examples('querier/search/testdata/languages.json');
   assert.deepEqual([...search, ...logql].filter(isSearch), search);
   assert.deepEqual(logql.filter(firstError), []);
+  assert.equal(isSearch('{a="b"} |= "c" logfmt'), false, 'a stage without its bar is no term');
   assert.equal(isSearch('{a="b"} | json | took > 1 s'), false, 'a unit after a blank is no term');
 });
 

@@ -20,7 +20,8 @@ var (
 		`|\|(?:(?:` + logQLGap + `(?:[(),]|and|or))*` + logQLGap + logQLComparison + `)+(?:` + logQLGap + `\))*` +
 		`|\| label_format \w+="")`)
 	// notATerm matches what continues or ends LogQL, and what is more likely a mistake in LogQL than a term.
-	notATerm = regexp.MustCompile(`^(?:$|[|,){}=<>~]|![=~>]|\[\d\w*\]|(?i:and|or)(?:[^\pL\w]|$))`)
+	notATerm = regexp.MustCompile(`^(?:$|[|,){}=<>~]|![=~>]|\[\d\w*\]|(?i:and|or)(?:[^\pL\w]|$)|` +
+		`(?:logfmt|line_format|label_format|decolorize|unwrap)(?:\s|$)|(?:pattern|regexp)\s+["\x60])`)
 	// detachedUnit matches the end of "took > 1 s". As a term, the unit would be a word of nearly every line.
 	detachedUnit = regexp.MustCompile(
 		`(?i)^\d\s+(?:[nuµm]?s|[mhd]|[kmgt]?i?b|(?:sec|second|min|minute|byte)s?)(?:[\s|)]|$)`)

@@ -27,7 +27,8 @@ export const endOfFilters = (text: string) => blanked(text).search(resultPipe);
 const value = String.raw`\s*(?:""|ip\s*\(\s*""\s*\)|[-+]?\s*\.?\d[\p{L}\w.+-]*)`;
 const labelFilter = String.raw`\|(?:[\s(),]*(?:(?:and|or)[\s(]+)?[\p{L}_][\p{L}\w]*\s*(?:[=!]~|[=!<>]=?)${value})+[\s)]*`;
 const filter = new RegExp(String.raw`[|!][=~>]${value}(?:\s*or${value})*|${labelFilter}|\| label_format \w+=""`, 'giu');
-const term = /^\s+(?![\s|,){}=<>~]|![=~>]|\[\d\w*\]|(and|or)(?![\p{L}\w])|$)/iu;
+const term =
+  /^\s+(?![\s|,){}=<>~]|![=~>]|\[\d\w*\]|(and|or)(?![\p{L}\w])|(logfmt|line_format|label_format|decolorize|unwrap)(\s|$)|(pattern|regexp)\s+"|$)/iu;
 const detachedUnit = /^\d\s+([nuµm]?s|[mhd]|[kmgt]?i?b|(sec|second|min|minute|byte)s?)([\s|)]|$)/i;
 
 function hasTermAfterFilter(bare: string): boolean {
