@@ -59,13 +59,15 @@ type succession struct {
 // successions returns the succession of each former rule. Its candidates are the namesakes with the same expression, or
 // else those that are new or edited. The closest pairs are made first, and no rule succeeds two others.
 func (e *Evaluator) successions(former []ruleID) []succession {
-	existed := map[[2]string]bool{}
+	existed, words := map[[2]string]bool{}, map[string][]string{}
 	for _, id := range former {
 		existed[[2]string{id.name(), id.Expr}] = true
+		words[id.Expr] = quotedWords(id.Expr)
 	}
 	namesakes := map[string][]*ruleState{}
 	for _, st := range e.rules {
 		namesakes[st.id.name()] = append(namesakes[st.id.name()], st)
+		words[st.id.Expr] = quotedWords(st.id.Expr)
 	}
 	type pair struct {
 		former, closeness int
@@ -81,7 +83,7 @@ func (e *Evaluator) successions(former []ruleID) []succession {
 			// The state of older releases has only the position.
 			if st.id.Expr == id.Expr || isEdited && !isKept && (id.Expr != "" || id.Key == st.id.Key) {
 				out[i].candidates = append(out[i].candidates, st)
-				pairs = append(pairs, pair{former: i, rule: st, closeness: closeness(id, st.id)})
+				pairs = append(pairs, pair{former: i, rule: st, closeness: closeness(id, st.id, words)})
 			}
 		}
 	}
@@ -107,10 +109,10 @@ func quotedWords(expr string) []string {
 }
 
 // closeness ranks two namesakes by the quoted words of the former that the other still has, and then by position.
-func closeness(former, other ruleID) (rank int) {
-	kept := quotedWords(other.Expr)
-	for _, word := range quotedWords(former.Expr) {
-		if slices.Contains(kept, word) {
+// words has the quotedWords of each expression.
+func closeness(former, other ruleID, words map[string][]string) (rank int) {
+	for _, word := range words[former.Expr] {
+		if slices.Contains(words[other.Expr], word) {
 			rank += 2
 		}
 	}
