@@ -197,8 +197,8 @@ func (p *parser) commitTime(stamp *Stamp, from, to int) {
 // timeBeginsMessage reports whether a second time was read, and no level after it has shown a wrapped header.
 func (p *parser) timeBeginsMessage() bool { return p.laterTime > 0 && p.laterLevel == p.level }
 
-// addsTime reports whether a timestamp follows the header's own time, and is no repetition of it by a wrapped line. Before
-// a level, the hours of two dates are not compared, since the wrapper may have another zone.
+// addsTime reports whether a timestamp follows the header's own time, and is no repetition of it by a wrapped line.
+// Before a level, the hours of two dates are not compared, since the wrapper may have another zone.
 func (p *parser) addsTime(stamp *Stamp) bool {
 	var first Stamp
 	if p.levelOnly || first.Scan(p.line[p.time.from:p.time.to], OrderUnknown) == 0 {

@@ -118,7 +118,9 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 	}
 	// Blocks with the oldest versions may have no keys of words in their filter, and would all be read.
 	if !isCurrent && marked && out.looksMisread(b.Entries) && b.MayContain(misreadLines) {
-		out.stale, out.requests, out.others = true, true, true
+		out.stale = true
+		out.requests = true
+		out.others = true
 	}
 	return out
 }
