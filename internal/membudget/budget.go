@@ -312,3 +312,12 @@ func (b *Budget) Enter(ctx context.Context) (inner context.Context, a *Account, 
 	a = b.Open()
 	return With(ctx, a), a, a.Close
 }
+
+// Apart returns a context with another account of the same budget, for work whose results do not outlast end.
+func Apart(ctx context.Context) (inner context.Context, end func()) {
+	var apart *Account
+	if a := Of(ctx); a != nil {
+		apart = a.budget.Open()
+	}
+	return With(ctx, apart), apart.Close
+}

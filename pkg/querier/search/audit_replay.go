@@ -28,7 +28,7 @@ const (
 	// templatePoints is the number of points that take as long as the expansion of a template.
 	templatePoints = 20
 	// longStep is the step from which a replay ends now, and not at a multiple of the step.
-	longStep = 6 * time.Hour
+	longStep = 2 * time.Hour
 	// stepsAtOnce is the number of steps of one query. A day of minutes takes four queries.
 	stepsAtOnce = 361
 )
@@ -62,11 +62,16 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 		longestStep = min(longestStep, r.Range)
 	}
 	facts, earlier := len(a.out.Facts), a.err
+	user := a.user
 	for step := interval * (leastStep/interval + 1); ; step = min(5*step, longestStep) {
 		if step != interval {
 			a.fact("A day has too many samples, so the rule was replayed every %s instead of every %s.", step, interval)
 		}
+		ctx, release := membudget.Apart(user) // The results of a failed attempt must leave room for the next.
+		a.user = ctx
 		hasValues, failure = a.newReplay(rule, expr, step).run(expr)
+		a.user = user
+		release()
 		isTooLarge := errors.Is(a.err, engine.ErrMaxMemory) || errors.Is(a.err, membudget.ErrFull) ||
 			errors.Is(a.err, errTooManyPoints)
 		if earlier != nil || !isTooLarge || step >= longestStep {
@@ -94,7 +99,8 @@ func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.
 	latest := a.interval.End - int64(rule.Options.OffsetOf(&rule.Group))
 	end := time.Unix(0, latest-latest%int64(step)).UTC()
 	if step >= longStep { // The ruler may run it at any minute, and the last multiple may be most of a day ago.
-		end = time.Unix(0, latest).UTC().Truncate(time.Minute)
+		end = time.Unix(0, latest).UTC().Truncate(time.Millisecond)
+		earliest -= int64(time.Millisecond)
 	}
 	return &replay{
 		auditor: a,
