@@ -62,12 +62,12 @@ func (e *Evaluator) successions(former []ruleID) []succession {
 	existed, words := map[[2]string]bool{}, map[string][]string{}
 	for _, id := range former {
 		existed[[2]string{id.name(), id.Expr}] = true
-		words[id.Expr] = quotedWords(id.Expr)
+		words[id.Expr] = selectedWords(id.Expr)
 	}
 	namesakes := map[string][]*ruleState{}
 	for _, st := range e.rules {
 		namesakes[st.id.name()] = append(namesakes[st.id.name()], st)
-		words[st.id.Expr] = quotedWords(st.id.Expr)
+		words[st.id.Expr] = selectedWords(st.id.Expr)
 	}
 	type pair struct {
 		former, closeness int
@@ -99,17 +99,22 @@ func (e *Evaluator) successions(former []ruleID) []succession {
 }
 
 var (
-	quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	nameOrWord = regexp.MustCompile(`[\pL\w-]+`)
+	streamSelector = regexp.MustCompile(`{\w+[=!][^}]*}`)
+	quotedText     = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	nameOrWord     = regexp.MustCompile(`[\pL\w-]+`)
 )
 
-// quotedWords returns the words of an expression that say which lines it is about.
-func quotedWords(expr string) []string {
-	return nameOrWord.FindAllString(strings.Join(quotedText.FindAllString(expr, -1), ""), -1)
+// selectedWords returns the words in the values of an expression's selectors. Its filters are no sign of which rule it
+// is, because namesakes mostly share them.
+func selectedWords(expr string) []string {
+	for _, part := range []*regexp.Regexp{streamSelector, quotedText} {
+		expr = strings.Join(part.FindAllString(expr, -1), "")
+	}
+	return nameOrWord.FindAllString(expr, -1)
 }
 
-// closeness ranks two namesakes by the quoted words of the former that the other still has, and then by position.
-// words has the quotedWords of each expression.
+// closeness ranks two namesakes by the words of the former that the other still has, and then by position.
+// words has the selectedWords of each expression.
 func closeness(former, other ruleID, words map[string][]string) (rank int) {
 	for _, word := range words[former.Expr] {
 		if slices.Contains(words[other.Expr], word) {

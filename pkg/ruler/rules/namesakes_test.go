@@ -169,3 +169,16 @@ func TestNamesakesKeepTheirOwnWaits(t *testing.T) {
 	})
 	require.Empty(t, w.firing, "a pending alert holds up no resolution")
 }
+
+func TestSharedFilterMakesNoSuccessor(t *testing.T) {
+	group := func(exprs ...string) (g Group) {
+		for _, expr := range exprs {
+			g.Rules = append(g.Rules, Rule{Alert: "A", Expr: "rate(" + expr + "[1m]) > 0"})
+		}
+		return g
+	}
+	w := watch(t, group(`{app="shop"} |= "connection refused"`), 0)
+	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+	w.edit(group(`{app="shop"} |= "err"`, `{app="mail"} |= "connection refused"`), epoch)
+	require.Equal(t, "firing", w.e.Status("").Rules[0].State)
+}

@@ -58,7 +58,7 @@ func Replay(
 	return fired, failure
 }
 
-var readsTime = regexp.MustCompile(`{{[^}]*\b(query|now)\b`)
+var readsTime = regexp.MustCompile(`(?s){{(.*[^.\w$])?(query|now)\b.*}}`)
 
 // ValueTemplates counts the labels of a group's first rule that a replay may have to expand for each sample.
 func (g *Group) ValueTemplates() (n int) {

@@ -65,6 +65,8 @@ func TestReplayExpandsEachLabelOnce(t *testing.T) {
 	require.Equal(t, []string{"a", "b"}, replay("{{ $labels.pod }}"))
 	require.Equal(t, []string{"0", "0", "1"}, replay("{{ $value }}"))
 	require.Equal(t, []string{"0", "0", "1", "1"}, replay(`{{ query "vector(1)" | first | value }}`))
+	require.Equal(t, []string{"0", "0", "1", "1"}, replay(`{{ "rate({a=\"b\"}[1m])" | query | first | value }}`))
+	require.False(t, readsTime.MatchString("{{ $labels.query }} slow query"))
 
 	plain := testing.AllocsPerRun(1, func() { replay("plain") })
 	require.Less(t, testing.AllocsPerRun(1, func() { replay("{{ $labels.pod }}") }), 2*plain)
