@@ -205,7 +205,8 @@ func (p *parser) addsTime(stamp *Stamp) bool {
 		return false
 	}
 	inStep := first.Minute == stamp.Minute && first.Second == stamp.Second
-	isSame := inStep && first.Hour == stamp.Hour && (!stamp.Dated() || first.Day == stamp.Day)
+	isSameDay := first.Day == stamp.Day && first.Month == stamp.Month && (first.Year == stamp.Year || first.Year == 0)
+	isSame := inStep && first.Hour == stamp.Hour && (!stamp.Dated() || isSameDay)
 	if p.level != NoLevel {
 		return !isSame || !stamp.Dated()
 	}

@@ -46,6 +46,9 @@ func TestHeader(t *testing.T) {
 			f(header+message, message, "")
 		}
 	}
+	for _, message := range []string{"2026-02-17 14:05:09 is the cutoff", "2025-03-17 14:05:09 is the cutoff"} {
+		f(day+" ERROR "+message, message, "")
+	}
 	f("Mar  7 14:05:09 web1 backup[7]: 00:07:13 elapsed", "00:07:13 elapsed", "web1 backup[7]")
 	f("2026-03-17 02:07:13 00:07:13 elapsed", "00:07:13 elapsed", "")
 	f("Mar 17 14:05:09 web1 app[7]: [INFO] 2026-03-17 14:05:09,100 listening", "listening",
