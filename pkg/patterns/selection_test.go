@@ -147,6 +147,7 @@ func TestWildcardsExtractTheirValues(t *testing.T) {
 		{`{"user":"root","msg":"say \"hi\" to user USER now","n":#}`, 0, "user_2", false},
 		{`"GET /orders/# HTTP/1.1" 200 5`, 0, "orders", false},
 		{`::1 - - [04/Jan/2027:14:34:00 +0000] "GET /# HTTP/1.1" 200 5`, 0, "value", false},
+		{`[GIN] 2027/01/04 - 14:34:00 | 200 | 1ms | ::1 | GET      "/#"`, 0, "value", false},
 		{`"GET /orders/#/items HTTP/1.1" 200 5`, 0, "orders", false},
 		{`"GET /find?USER HTTP/1.1" 200 #`, 0, "find", false},
 	} {

@@ -57,9 +57,11 @@ func wildcardsOf(p *Pattern, m *miner.Miner, labelNames map[string]bool) []Wildc
 		f.inPath = true
 		prefix, _, _ := strings.Cut(p.Path, miner.Wildcard)
 		out = append(out, f.within(p.Path, `[^\s"]+`, func(line string) string {
-			path := line[max(0, strings.Index(line, prefix)):]
-			if at := strings.Index(line, message+" "+prefix); at >= 0 { // A short prefix is also in the date.
+			var path string
+			if at := strings.Index(line, message+" "+prefix); at >= 0 {
 				path = line[at+len(message+" "):]
+			} else if len(prefix) > len("/") { // A lone slash may be that of a date.
+				path = line[max(0, strings.Index(line, prefix)):]
 			}
 			return path[:strings.IndexAny(path+" ", " \t\r\n\"")]
 		})...)
