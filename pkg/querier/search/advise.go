@@ -92,12 +92,15 @@ func (a *adviser) advisePart(p part, taken ...string) {
 	}
 	// This check comes last, because it reads all lines unless a comparison has failed.
 	whole := a.interval
-	isList := len(p.pipes.Columns) == 0 && p.pipes.By == nil && p.pipes.Histogram == "" && p.pipes.SortBy == ""
+	isList := len(p.pipes.Columns) == 0 && p.pipes.By == nil && p.pipes.Histogram == "" &&
+		(p.pipes.SortBy == "" || p.pipes.SortsByTime && p.pipes.Descending)
 	if isList && taken == nil { // Its first page must not cost a scan of the whole range.
 		a.interval.Start = a.startOfPage(lines)
 	}
-	for _, note := range a.failedComparisons(lines) {
-		a.note("%s", note)
+	if a.interval.Start < a.interval.End {
+		for _, note := range a.failedComparisons(lines) {
+			a.note("%s", note)
+		}
 	}
 	a.interval = whole
 }

@@ -42,7 +42,8 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 	return notes
 }
 
-// startOfPage returns the time from which a query with a comparison has a page of lines.
+// startOfPage returns the time from which a query with a comparison has its first page of lines, or the end of the time
+// range if that page shows that no comparison has failed.
 func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 	const page = 100
 	compares := func(stage syntax.Stage) bool {
@@ -52,16 +53,17 @@ func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 	if !slices.ContainsFunc(query.Stages, compares) {
 		return l.interval.Start
 	}
-	var times []int64
+	start, mayHaveFailed := l.interval.End, !pipeline.MayLeaveErrors(query.Stages)
 	for _, stream := range l.newest(query, page) {
+		mayHaveFailed = mayHaveFailed || stream.Labels.Has(errorLabel)
 		for i := range stream.Entries {
-			times = append(times, stream.Entries[i].Timestamp)
+			start = min(start, stream.Entries[i].Timestamp)
 		}
 	}
-	if len(times) < page {
-		return l.interval.Start
+	if !mayHaveFailed {
+		return l.interval.End
 	}
-	return slices.Min(times)
+	return start
 }
 
 // failingAt returns the query for those of some lines that a filter keeps with an error. A line has only its first

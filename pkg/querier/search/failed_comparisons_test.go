@@ -151,6 +151,7 @@ func TestListIsCheckedForFailedComparisonsOnlyInItsFirstPage(t *testing.T) {
 	s := unreadableValues(t, inBucket)
 	const lines = "service:json | json | status>=200"
 	assert.Empty(t, failuresIn(s.notes(lines)))
+	assert.Empty(t, failuresIn(s.notes(lines+" | sort by _time desc")))
 	assert.NotEmpty(t, failuresIn(s.notes(lines+" | stats count()")))
 	assert.NotEmpty(t, failuresIn(s.notes(lines+" | sort n")))
 }
