@@ -11,8 +11,8 @@ import (
 var idsFirstSwitch = shortcut.NewSwitch("ids-first")
 
 const (
-	// minSiftedStreams is the number of streams from which a search asks the ID tables first. Among so many, some Bloom
-	// filter leaves a chunk, and the tables would be read in any case.
+	// minSiftedStreams is the number of streams from which a search asks the ID tables first. That may cost a round
+	// trip which the Bloom filters in memory would have spared, so it pays only among many.
 	minSiftedStreams = 2048
 	// siftTrial is how many more stored chunks may be left than were ruled out, before sifting is given up.
 	siftTrial = 64
