@@ -69,7 +69,13 @@ test('an alert would have fired when the ruler says so', () => {
     return firings(values, rule, schedule).map((times) => times.map((ms) => ms / 60e3).join('-'));
   };
   const long = { step: 600e3, end: 570e3, wait: 0, keep: 0 };
-  assert.deepEqual(firings([[600, '9']], {}, long), [[600e3, 600e3]], 'the long step that has begun counts');
+  const high = { op: '>', limit: 5, compares_count: true };
+  assert.deepEqual(firings([[600, '9']], high, long), [[600e3, 600e3]], 'the long step that has begun counts');
+  assert.deepEqual(
+    firings([[600, '9']], { op: '>', limit: 5 }, long),
+    [],
+    'a drop of traffic may be its lack of lines',
+  );
   const examples = JSON.parse(readFileSync(new URL('../../pkg/ruler/rules/testdata/firings.json', import.meta.url)));
   for (const example of examples) {
     // The store rounds the end of the range up to a whole step.

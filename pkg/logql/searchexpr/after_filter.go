@@ -21,10 +21,11 @@ var (
 		`|\| label_format \w+="")`)
 	// notATerm matches what continues or ends LogQL, and what is more likely a mistake in LogQL than a term.
 	notATerm = regexp.MustCompile(`^(?:$|[|,){}=<>~]|![=~>]|\[\d\w*\]|(?i:and|or)(?:[^\pL\w]|$)|` +
-		`(?:logfmt|line_format|label_format|decolorize|unwrap)(?:\s|$)|(?:pattern|regexp)\s+["\x60])`)
+		`(?:logfmt|line_format|label_format|decolorize|unwrap)(?:[\s|]|$)|(?:pattern|regexp)\s+["\x60]|` +
+		`(?:json|unpack)\s*\|)`)
 	// detachedUnit matches the end of "took > 1 s". As a term, the unit would be a word of nearly every line.
-	detachedUnit = regexp.MustCompile(
-		`(?i)^\d\s+(?:[nuµm]?s|[mhd]|[kmgt]?i?b|(?:sec|second|min|minute|byte)s?)(?:[\s|)]|$)`)
+	detachedUnit = regexp.MustCompile(`(?i)^\d\s+(?:[nuµm]?s|[mhdwk%]|[kmgt]?i?b|` +
+		`(?:m?sec|(?:milli)?second|milli|min|minute|hour|day|byte)s?)(?:[\s|),]|$)`)
 )
 
 // BeginsWithTerm reports whether the text after a filter of LogQL begins with a term.

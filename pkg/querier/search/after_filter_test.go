@@ -50,7 +50,7 @@ func TestMistakesAfterAStageStayErrors(t *testing.T) {
 		for _, rest := range []string{
 			`| json a="b" c`, `| logfmt a b`, `| pattern "<a>" b`, `| regexp "(?P<a>b)" c`, `| unpack a`,
 			`| line_format "a" b`, `| label_format a="b" c=d`, `| drop a b`, `|= "a" and "b"`, `|= "a" or b`, `|= "a"b`,
-			`|= "a" logfmt | b="c"`, `| a="b" line_format "c"`, `|= "a" pattern "<b>"`,
+			`|= "a" logfmt | b="c"`, `| a="b" line_format "c"`, `|= "a" pattern "<b>"`, `|= "a" json | b="c"`,
 			`|= "a" [5m]`, `|= "a" > 1`, `| a="b" or c`, `| a=b c`, `|= "a" | top b c`, `|= "a" | sort b desc c`,
 		} {
 			_, err := Parse(source + rest)

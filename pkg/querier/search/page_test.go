@@ -24,7 +24,7 @@ func TestSearchOrLogQL(t *testing.T) {
 }
 
 func TestUnitAfterABlankIsNoTerm(t *testing.T) {
-	for _, filter := range []string{"took > 1 s", "took < 500 ms", "size > 1.5 MiB", "took > 2 seconds"} {
+	for _, filter := range []string{"took > 1 s", "took < 500 ms", "size > 1.5 MiB", "took > 2 hours", "n > 1 k"} {
 		require.True(t, IsLogQL(`{a="b"} | json | `+filter), filter)
 		_, err := Parse(`{a="b"} | json | ` + filter + " | stats count()")
 		require.Error(t, err, filter)

@@ -94,8 +94,8 @@ export interface Schedule {
 // form does not ask the store, so that it follows each key. pkg/ruler/rules/testdata/firings.json ties it to the ruler.
 export function firings(values: [number, string][], rule: Meaning, { step, end, wait, keep }: Schedule) {
   const whole = (ms: number) => Math.ceil(ms / step) * step;
-  // The rule is evaluated within a long step, too, so the step that has begun counts.
-  const last = step > 60e3 ? whole(end) : end - (end % step);
+  // The rule is evaluated within a long step, too. That step has only begun, so it can prove only a high count.
+  const last = step > 60e3 && rule.compares_count && rule.op?.[0] === '>' ? whole(end) : end - (end % step);
   const runs: [from: number, to: number][] = [];
   for (const [seconds, text] of values) {
     const at = seconds * 1e3;

@@ -27,15 +27,18 @@ export const endOfFilters = (text: string) => blanked(text).search(resultPipe);
 const value = String.raw`\s*(?:""|ip\s*\(\s*""\s*\)|[-+]?\s*\.?\d[\p{L}\w.+-]*)`;
 const labelFilter = String.raw`\|(?:[\s(),]*(?:(?:and|or)[\s(]+)?[\p{L}_][\p{L}\w]*\s*(?:[=!]~|[=!<>]=?)${value})+[\s)]*`;
 const filter = new RegExp(String.raw`[|!][=~>]${value}(?:\s*or${value})*|${labelFilter}|\| label_format \w+=""`, 'giu');
-const term =
-  /^\s+(?![\s|,){}=<>~]|![=~>]|\[\d\w*\]|(and|or)(?![\p{L}\w])|(logfmt|line_format|label_format|decolorize|unwrap)(\s|$)|(pattern|regexp)\s+"|$)/iu;
-const detachedUnit = /^\d\s+([nuµm]?s|[mhd]|[kmgt]?i?b|(sec|second|min|minute|byte)s?)([\s|)]|$)/i;
+const term = /^\s+(?![\s|,){}=<>~]|![=~>]|\[\d\w*\]|(and|or)(?![\p{L}\w])|$)/iu;
+const stageWithoutBar =
+  /^\s+((logfmt|line_format|label_format|decolorize|unwrap)([\s|]|$)|(pattern|regexp)\s+"|(json|unpack)\s*\|)/;
+const detachedUnit =
+  /^\d\s+([nuµm]?s|[mhdwk%]|[kmgt]?i?b|(m?sec|(milli)?second|milli|min|minute|hour|day|byte)s?)([\s|),]|$)/i;
 
 function hasTermAfterFilter(bare: string): boolean {
   const code = bare.replace(/(#|\/\/).*|\/\*[\s\S]*?\*\//g, ' ');
   return [...code.matchAll(filter)].some((m) => {
     const end = m.index + m[0].trimEnd().length;
-    return term.test(code.slice(end)) && !detachedUnit.test(code.slice(end - 1));
+    const rest = code.slice(end);
+    return term.test(rest) && !stageWithoutBar.test(rest) && !detachedUnit.test(code.slice(end - 1));
   });
 }
 
