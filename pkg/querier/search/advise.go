@@ -92,9 +92,7 @@ func (a *adviser) advisePart(p part, taken ...string) {
 	}
 	// This check comes last, because it reads all lines unless a comparison has failed.
 	whole := a.interval
-	isList := len(p.pipes.Columns) == 0 && p.pipes.By == nil && p.pipes.Histogram == "" &&
-		(p.pipes.SortBy == "" || p.pipes.SortsByTime && p.pipes.Descending)
-	if isList && taken == nil { // Its first page must not cost a scan of the whole range.
+	if endsAfterAPage(&p.pipes) && taken == nil { // That page must not cost a scan of the whole range.
 		a.interval.Start = a.startOfPage(lines)
 	}
 	if a.interval.Start < a.interval.End {

@@ -10,6 +10,7 @@ import (
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
 )
@@ -42,10 +43,19 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 	return notes
 }
 
+// checkedPage is the number of lines of a list that are checked for failed comparisons.
+const checkedPage = 100
+
+// endsAfterAPage reports whether some pipes list the newest lines, and are no table of many.
+func endsAfterAPage(p *searchexpr.Pipes) bool {
+	isNewestFirst := p.SortBy == "" || p.SortsByTime && p.Descending
+	isShort := p.Limit <= checkedPage && (p.Fields == nil || p.Limit > 0)
+	return len(p.Columns) == 0 && p.By == nil && p.Histogram == "" && isNewestFirst && isShort
+}
+
 // startOfPage returns the time from which a query with a comparison has its first page of lines, or the end of the time
 // range if that page shows that no comparison has failed.
 func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
-	const page = 100
 	compares := func(stage syntax.Stage) bool {
 		filter, ok := stage.(*syntax.LabelFilterStage)
 		return ok && filtersIn[*syntax.NumberFilter](filter.Filter) != nil
@@ -54,7 +64,7 @@ func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 		return l.interval.Start
 	}
 	start, mayHaveFailed := l.interval.End, !pipeline.MayLeaveErrors(query.Stages)
-	for _, stream := range l.newest(query, page) {
+	for _, stream := range l.newest(query, checkedPage) {
 		mayHaveFailed = mayHaveFailed || stream.Labels.Has(errorLabel)
 		for i := range stream.Entries {
 			start = min(start, stream.Entries[i].Timestamp)

@@ -152,6 +152,8 @@ func TestListIsCheckedForFailedComparisonsOnlyInItsFirstPage(t *testing.T) {
 	const lines = "service:json | json | status>=200"
 	assert.Empty(t, failuresIn(s.notes(lines)))
 	assert.Empty(t, failuresIn(s.notes(lines+" | sort by _time desc")))
+	assert.Empty(t, failuresIn(s.notes(lines+" | limit 10 | fields n")))
+	assert.NotEmpty(t, failuresIn(s.notes(lines+" | fields n")))
 	assert.NotEmpty(t, failuresIn(s.notes(lines+" | stats count()")))
 	assert.NotEmpty(t, failuresIn(s.notes(lines+" | sort n")))
 }
