@@ -74,9 +74,8 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   const { start: selected, end } = useMemo(() => untilNow(resolveRange(range)), [range]);
   // In a few minutes around an incident, a rare event would look usual.
   const start = Math.min(selected, end - 3600e3);
-  // A day has the times of the rule's own evaluations, unless they are too few for a chart.
-  const interval = durationMs(edit?.interval ?? '1m');
-  const step = Math.max(12 * interval > end - start ? 60e3 : interval, niceStep(end - start, 1500));
+  // A day has the times of the rule's own evaluations. A longer interval is no step: the ruler may have run since.
+  const step = Math.max(Math.min(60e3, durationMs(edit?.interval ?? '1m')), niceStep(end - start, 1500));
   const preview = usePreview(input, edit?.rule.expr, start, end, step);
   const previewed = preview?.of === input;
   const { rule, search } = preview ?? {};
