@@ -48,6 +48,10 @@ func (st *ruleState) hasNamesakeIn(g *Group) bool {
 	return false
 }
 
+// maxCandidates is the most rules to which an alert is offered beside its successor. An edit of all rules of a
+// generated group would copy each alert for each rule.
+const maxCandidates = 20
+
 // succession says which rule goes on with the state of a former rule.
 type succession struct {
 	// successor is nil if the former rule was removed.
@@ -93,6 +97,9 @@ func (e *Evaluator) successions(former []ruleID) []succession {
 		if out[p.former].successor == nil && !isTaken[p.rule] {
 			out[p.former].successor = p.rule
 			isTaken[p.rule] = true
+			if len(out[p.former].candidates) > maxCandidates {
+				out[p.former].candidates = []*ruleState{p.rule}
+			}
 		}
 	}
 	return out

@@ -182,3 +182,17 @@ func TestSharedFilterMakesNoSuccessor(t *testing.T) {
 	w.edit(group(`{app="shop"} |= "err"`, `{app="mail"} |= "connection refused"`), epoch)
 	require.Equal(t, "firing", w.e.Status("").Rules[0].State)
 }
+
+func TestEditOfManyNamesakesCopiesNoAlert(t *testing.T) {
+	var others strings.Builder
+	for i := range 2 * maxCandidates {
+		fmt.Fprintf(&others, "mail%d>0 ", i)
+	}
+	w := firingShop(t, others.String()+"shop>0")
+	w.edit(namesakesOf("shop>1 "+strings.ReplaceAll(others.String(), ">0", ">1")), epoch)
+	for _, st := range w.e.rules {
+		require.Empty(t, st.offered)
+	}
+	w.evaluate(epoch, onlyShopFails)
+	require.Empty(t, w.changes)
+}
