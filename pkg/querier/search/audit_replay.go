@@ -250,6 +250,11 @@ func (r *replay) report(fired []rules.FiredAlert) {
 		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
 		return
 	}
+	isCoarse := r.step > cmp.Or(time.Duration(r.rule.Group.Interval), r.rule.Options.DefaultInterval)
+	if len(fired) == 0 && r.hasSamples && isCoarse {
+		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", day)
+		return
+	}
 	if len(fired) == 0 {
 		r.out.Summary = fmt.Sprintf("It would not have fired in %s.", day)
 		return

@@ -188,6 +188,12 @@ func TestReplaySettings(t *testing.T) {
 	require.Regexp(t, "replayed every 10s instead of every 5s", got.Facts)
 	require.Len(t, got.Firings, 1)
 
+	got = audit(func(g *rules.Group) {
+		g.Interval = rules.Duration(5 * time.Second)
+		g.Rules[0].For = rules.Duration(time.Hour)
+	})
+	require.Contains(t, got.Summary, "too long to tell")
+
 	got = audit(func(g *rules.Group) { g.Interval = rules.Duration(7 * 24 * time.Hour) })
 	require.Empty(t, got.Unchecked)
 
