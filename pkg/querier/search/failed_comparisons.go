@@ -43,19 +43,27 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 	return notes
 }
 
-// checkedPage is the number of lines of a list that are checked for failed comparisons.
-const checkedPage = 100
+// A list is checked for failed comparisons as far as its limit, within these bounds.
+const (
+	checkedPage  = 100
+	checkedTable = 5000
+)
 
-// endsAfterAPage reports whether some pipes list the newest lines, and are no table of many.
-func endsAfterAPage(p *searchexpr.Pipes) bool {
+// listedLines returns how many of the newest lines some pipes show at first, or 0 if they need all lines.
+func listedLines(p *searchexpr.Pipes) int {
 	isNewestFirst := p.SortBy == "" || p.SortsByTime && p.Descending
-	isShort := p.Limit <= checkedPage && (p.Fields == nil || p.Limit > 0)
-	return len(p.Columns) == 0 && p.By == nil && p.Histogram == "" && isNewestFirst && isShort
+	switch {
+	case len(p.Columns) > 0 || p.By != nil || p.Histogram != "" || !isNewestFirst:
+		return 0
+	case p.Fields != nil && p.Limit == 0:
+		return checkedTable
+	}
+	return min(max(p.Limit, checkedPage), checkedTable)
 }
 
 // startOfPage returns the time from which a query with a comparison has its first page of lines, or the end of the time
 // range if that page shows that no comparison has failed.
-func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
+func (l *lookups) startOfPage(query *syntax.LogQuery, page int) int64 {
 	compares := func(stage syntax.Stage) bool {
 		filter, ok := stage.(*syntax.LabelFilterStage)
 		return ok && filtersIn[*syntax.NumberFilter](filter.Filter) != nil
@@ -63,8 +71,8 @@ func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 	if !slices.ContainsFunc(query.Stages, compares) {
 		return l.interval.Start
 	}
-	start, mayHaveFailed := l.interval.End, !pipeline.MayLeaveErrors(query.Stages)
-	for _, stream := range l.newest(query, checkedPage) {
+	start, mayHaveFailed := l.interval.End, slices.ContainsFunc(query.Stages, mayHideErrors)
+	for _, stream := range l.newest(query, page) {
 		mayHaveFailed = mayHaveFailed || stream.Labels.Has(errorLabel)
 		for i := range stream.Entries {
 			start = min(start, stream.Entries[i].Timestamp)
@@ -74,6 +82,14 @@ func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 		return l.interval.End
 	}
 	return start
+}
+
+func mayHideErrors(stage syntax.Stage) bool {
+	switch stage.(type) {
+	case *syntax.Drop, *syntax.Keep, *syntax.LabelFormat:
+		return true
+	}
+	return false
 }
 
 // failingAt returns the query for those of some lines that a filter keeps with an error. A line has only its first

@@ -153,7 +153,10 @@ func TestListIsCheckedForFailedComparisonsOnlyInItsFirstPage(t *testing.T) {
 	assert.Empty(t, failuresIn(s.notes(lines)))
 	assert.Empty(t, failuresIn(s.notes(lines+" | sort by _time desc")))
 	assert.Empty(t, failuresIn(s.notes(lines+" | limit 10 | fields n")))
+	assert.Empty(t, failuresIn(s.notes(lines+" | fields n | limit 200")))
+	assert.NotEmpty(t, failuresIn(s.notes(lines+" | fields n | limit 300")))
 	assert.NotEmpty(t, failuresIn(s.notes(lines+" | fields n")))
+	assert.NotEmpty(t, failuresIn(s.notes("service:json | json | size>5 | drop __error__ | n>=0")))
 	assert.NotEmpty(t, failuresIn(s.notes(lines+" | stats count()")))
 	assert.NotEmpty(t, failuresIn(s.notes(lines+" | sort n")))
 }
