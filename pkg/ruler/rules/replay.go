@@ -58,7 +58,9 @@ func Replay(
 	return fired, failure
 }
 
-var readsTime = regexp.MustCompile(`(?s){{(.*[^.\w$])?(query|now)\b.*}}`)
+// readsTime matches a call of query or now: within an action, and outside its strings.
+var readsTime = regexp.MustCompile(
+	`{{((` + quotedText.String() + `|\x60[^\x60]*\x60|[^}"\x60])*[^.\w$}"\x60])?(query|now)\b`)
 
 // ValueTemplates counts the labels of a group's first rule that a replay may have to expand for each sample.
 func (g *Group) ValueTemplates() (n int) {

@@ -66,7 +66,16 @@ func TestReplayExpandsEachLabelOnce(t *testing.T) {
 	require.Equal(t, []string{"0", "0", "1"}, replay("{{ $value }}"))
 	require.Equal(t, []string{"0", "0", "1", "1"}, replay(`{{ query "vector(1)" | first | value }}`))
 	require.Equal(t, []string{"0", "0", "1", "1"}, replay(`{{ "rate({a=\"b\"}[1m])" | query | first | value }}`))
-	require.False(t, readsTime.MatchString("{{ $labels.query }} slow query"))
+	for text, want := range map[string]bool{
+		`{{ $labels.query }} slow query`:             false,
+		`{{ $labels.db }}-query-{{ $labels.host }}`:  false,
+		`{{ if eq $labels.a "query" }}now{{ end }}`:  false,
+		`{{ $labels.db }} {{now}}`:                   true,
+		"{{ `{a=\"}}\"}` | query }}":                 true,
+		`{{ with printf "{a=%q}" .Labels.a|query }}`: true,
+	} {
+		require.Equal(t, want, readsTime.MatchString(text), text)
+	}
 
 	plain := testing.AllocsPerRun(1, func() { replay("plain") })
 	require.Less(t, testing.AllocsPerRun(1, func() { replay("{{ $labels.pod }}") }), 2*plain)
