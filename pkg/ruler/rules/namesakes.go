@@ -63,15 +63,15 @@ type succession struct {
 // successions returns the succession of each former rule. Its candidates are the namesakes with the same expression, or
 // else those that are new or edited. The closest pairs are made first, and no rule succeeds two others.
 func (e *Evaluator) successions(former []ruleID) []succession {
-	existed, words := map[[2]string]bool{}, map[string][]string{}
+	existed, words := map[[2]string]bool{}, map[string]map[string]int{}
 	for _, id := range former {
 		existed[[2]string{id.name(), id.Expr}] = true
-		words[id.Expr] = selectedWords(id.Expr)
+		words[id.Expr] = weighedWords(id.Expr)
 	}
 	namesakes := map[string][]*ruleState{}
 	for _, st := range e.rules {
 		namesakes[st.id.name()] = append(namesakes[st.id.name()], st)
-		words[st.id.Expr] = selectedWords(st.id.Expr)
+		words[st.id.Expr] = weighedWords(st.id.Expr)
 	}
 	type pair struct {
 		former, closeness int
@@ -111,22 +111,27 @@ var (
 	nameOrWord     = regexp.MustCompile(`[\pL\w-]+`)
 )
 
-// selectedWords returns the words in the values of an expression's selectors. Its filters are no sign of which rule it
-// is, because namesakes mostly share them.
-func selectedWords(expr string) []string {
-	for _, part := range []*regexp.Regexp{streamSelector, quotedText} {
-		expr = strings.Join(part.FindAllString(expr, -1), "")
+// weighedWords returns the quoted words of an expression, each with its weight. Those of its filters only break a tie,
+// because namesakes mostly share them.
+func weighedWords(expr string) map[string]int {
+	const inFilter, inSelector = 2, 1 << 16
+	words := map[string]int{}
+	add := func(text string, weight int) {
+		for _, word := range nameOrWord.FindAllString(strings.Join(quotedText.FindAllString(text, -1), ""), -1) {
+			words[word] = weight
+		}
 	}
-	return nameOrWord.FindAllString(expr, -1)
+	add(expr, inFilter)
+	add(strings.Join(streamSelector.FindAllString(expr, -1), ""), inSelector)
+	return words
 }
 
 // closeness ranks two namesakes by the words of the former that the other still has, and then by position.
-// words has the selectedWords of each expression.
-func closeness(former, other ruleID, words map[string][]string) (rank int) {
-	for _, word := range words[former.Expr] {
-		if slices.Contains(words[other.Expr], word) {
-			rank += 2
-		}
+// words has the weighedWords of each expression.
+func closeness(former, other ruleID, words map[string]map[string]int) (rank int) {
+	others := words[other.Expr]
+	for word, weight := range words[former.Expr] {
+		rank += min(weight, others[word])
 	}
 	if former.Key == other.Key {
 		rank++

@@ -196,3 +196,25 @@ func TestEditOfManyNamesakesCopiesNoAlert(t *testing.T) {
 	w.evaluate(epoch, onlyShopFails)
 	require.Empty(t, w.changes)
 }
+
+func TestManyNamesakesThatDifferOnlyInTheirFilters(t *testing.T) {
+	for _, shape := range []string{`{job="all"} |= %q`, `{job=~"[a-z]{4}", app=%q}`} {
+		group := func(threshold int, words ...string) (g Group) {
+			for i := range 2 * maxCandidates {
+				words = append(words, fmt.Sprint("mail", i))
+			}
+			for _, word := range words {
+				expr := fmt.Sprintf("rate(%s[1m]) > %d", fmt.Sprintf(shape, word), threshold)
+				g.Rules = append(g.Rules, Rule{Alert: "A", Expr: expr, For: Duration(2 * time.Minute)})
+			}
+			return g
+		}
+		w := watch(t, group(0, "shop"), 0)
+		w.evaluate(epoch.Add(-3*time.Minute), onlyShopFails)
+		w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+		w.edit(group(1, "new", "shop"), epoch)
+		w.evaluate(epoch, onlyShopFails)
+		require.Equal(t, "firing", w.e.Status("").Rules[1].State, shape)
+		require.Len(t, w.changes, 1, shape)
+	}
+}
