@@ -62,28 +62,47 @@ test('a rule includes the newest lines on request', () => {
   assert.doesNotMatch(yaml(rule), /lines/);
 });
 
+test('the step that has begun counts, unless its lack of lines may be the cause', () => {
+  const count = 'sum(count_over_time({app="a-1"} | json | status<500 |= "offset" [5m]))';
+  for (const step of [60e3, 600e3]) {
+    const schedule = { step, end: step / 2, wait: 0, keep: 0 };
+    const fired = (op, limit, watched) => firings([[step / 1e3, '9']], { op, limit, watched }, schedule);
+    for (const watched of [count, `${count} / ${count}`, `${count} * 60`]) {
+      assert.deepEqual(fired('>', 0, watched), [[step / 2, step / 2]], watched);
+    }
+    const silent = { op: '>', limit: 5, watched: `time() - ${count}`, form: { when: 'silent' } };
+    assert.equal(firings([[step / 2e3, '9']], silent, schedule).length, 1);
+    assert.equal(fired('!=', 0, count).length, 1);
+    assert.equal(fired(undefined, 0, count).length, 1);
+    for (const [op, limit, watched] of [
+      ['<', 10, count],
+      ['==', 9, count],
+      ['!=', 3, count],
+      ['>', 0, `${count} - ${count}`],
+      ['>', 0, `${count.replace(']', '] offset 1d')} / ${count}`],
+      ['>', 0, `${count} and ${count} < 3`],
+      [undefined, 0, `${count} unless ${count}`],
+      [undefined, 0, 'sum(absent_over_time({app="a"}[5m]))'],
+    ]) {
+      assert.deepEqual(fired(op, limit, watched), [], `${watched} ${op}`);
+    }
+  }
+});
+
 test('an alert would have fired when the ruler says so', () => {
   const minutes = (values, rule, example) => {
     const [wait, keep] = [example.for, example.keep_firing_for ?? '0s'].map(durationMs);
     const schedule = { step: 60e3, end: example.holds.length * 60e3 - 30e3, wait, keep };
     return firings(values, rule, schedule).map((times) => times.map((ms) => ms / 60e3).join('-'));
   };
-  const long = { step: 600e3, end: 570e3, wait: 0, keep: 0 };
-  const high = { op: '>', limit: 5, compares_count: true };
-  assert.deepEqual(firings([[600, '9']], high, long), [[600e3, 600e3]], 'the long step that has begun counts');
-  assert.deepEqual(
-    firings([[600, '9']], { op: '>', limit: 5 }, long),
-    [],
-    'a drop of traffic may be its lack of lines',
-  );
   const examples = JSON.parse(readFileSync(new URL('../../pkg/ruler/rules/testdata/firings.json', import.meta.url)));
   for (const example of examples) {
-    // The store rounds the end of the range up to a whole step.
-    const values = [...`${example.holds}x`].map((letter, i) => [i * 60, letter === 'x' ? '9' : '1']);
+    const values = [...example.holds].map((letter, i) => [i * 60, letter === 'x' ? '9' : '1']);
     assert.deepEqual(minutes(values, { op: '>', limit: 5 }, example), example.fires);
     assert.deepEqual(minutes(values, { op: '>=', limit: 9 }, example), example.fires);
     assert.deepEqual(minutes(values, { op: '>', limit: 9 }, example), []);
-    const low = values.map(([at, value]) => [at, `${-value}`]);
+    // The store rounds the end of the range up to a whole step, whose count is low.
+    const low = [...values, [values.length * 60, '9']].map(([at, value]) => [at, `${-value}`]);
     assert.deepEqual(minutes(low, { op: '<', limit: -5 }, example), example.fires);
     const present = values.filter(([, value]) => value === '9');
     assert.deepEqual(minutes(present, {}, example), example.fires);

@@ -1,5 +1,6 @@
 // A rule as its form shows it: its stored form, and the times in which it would have fired.
 import { unitNamed } from '../explore/charts/measure';
+import { blanked } from '../search/terms';
 import { durationMs } from '../units';
 import { threshold as highThreshold } from './export';
 import type { Condition, Meaning } from './meaning';
@@ -90,12 +91,19 @@ export interface Schedule {
   keep: number;
 }
 
+// watchesLack tells whether fewer lines may make the condition of a rule hold.
+const watchesLack = ({ op = '', limit, watched = '' }: Meaning) =>
+  /^[<=]/.test(op) ||
+  (op === '!=' && limit !== 0) ||
+  /\b(absent_over_time|offset|unless)\b|(\)|\b\d+)\s*(-|<|==)/.test(blanked(watched));
+
 // firings are the times from when the alert of a series fires until it is resolved, or until the last evaluation. The
 // form does not ask the store, so that it follows each key. pkg/ruler/rules/testdata/firings.json ties it to the ruler.
 export function firings(values: [number, string][], rule: Meaning, { step, end, wait, keep }: Schedule) {
   const whole = (ms: number) => Math.ceil(ms / step) * step;
-  // The rule is evaluated within a long step, too. That step has only begun, so it can prove only a high count.
-  const last = step > 60e3 && rule.compares_count && rule.op?.[0] === '>' ? whole(end) : end - (end % step);
+  const complete = end - (end % step);
+  // The ruler may have run in the step that has begun, but its window still lacks lines. loadValues corrects an age.
+  const last = watchesLack(rule) && rule.form?.when !== 'silent' ? complete : whole(end);
   const runs: [from: number, to: number][] = [];
   for (const [seconds, text] of values) {
     const at = seconds * 1e3;
@@ -105,7 +113,9 @@ export function firings(values: [number, string][], rule: Meaning, { step, end, 
     const run = runs.at(-1)!;
     run[1] = at + step + (at >= run[0] ? whole(keep) : 0);
   }
-  return runs.filter(([from, to]) => from < to).map(([from, to]): [number, number] => [from, Math.min(to, last)]);
+  return runs
+    .filter(([from, to]) => from < to)
+    .map(([from, to]): [number, number] => (from > complete ? [end, end] : [from, Math.min(to, complete)]));
 }
 
 // lowThreshold proposes half of the median of the values above zero.
