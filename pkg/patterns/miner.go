@@ -126,7 +126,7 @@ func (m *Miner) train(l Line, create bool) (ok bool) {
 	if strings.TrimSpace(line) == "" && m.trainEvent(l, counted, create) {
 		return true
 	}
-	r, withMessage := findRequest(line, m.templates)
+	r, _, withMessage := findRequest(line, m.templates)
 	var t *miner.Template
 	if withMessage {
 		if t = m.templates.Add(line, create).Template; t == nil {

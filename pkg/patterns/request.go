@@ -29,11 +29,11 @@ type piece struct {
 	text string
 }
 
-// findRequest returns the request of a line of an access log, and reports whether the pattern also needs the template
-// of the line's message. It does for all other lines. The request does not retain the line.
-func findRequest(line string, m *miner.Miner) (r request, withMessage bool) {
+// findRequest returns the request of a line of an access log, and the offset of its path. It reports whether the
+// pattern also needs the template of the message, as it does for all other lines. The request does not retain the line.
+func findRequest(line string, m *miner.Miner) (r request, path int, withMessage bool) {
 	if !logline.HasMethod(unsafe.Slice(unsafe.StringData(line), len(line))) {
-		return request{}, true
+		return request{}, 0, true
 	}
 	at := m.Locate(line)
 	from, to := 0, at.Seen
@@ -45,18 +45,18 @@ func findRequest(line string, m *miner.Miner) (r request, withMessage bool) {
 		// The method and the path are slices of text, so their capacities tell their offsets.
 		start, path := from+cap(text)-cap(a.Method), from+cap(text)-cap(a.Path)
 		p, route := pathPiece(line, start, path)
-		return request{before: join(0, len(line), p), method: string(a.Method), path: route}, false
+		return request{before: join(0, len(line), p), method: string(a.Method), path: route}, path, false
 	}
-	pieces, r := requestFields(line, at)
+	pieces, r, path := requestFields(line, at)
 	switch {
 	case len(pieces) == 0:
-		return request{}, true
+		return request{}, 0, true
 	case !at.Field:
 		if lead := leadingWords(line, at.From, pieces[0].from); lead.text != "" {
 			pieces = slices.Insert(pieces, 0, lead)
 		}
 		r.before = join(0, len(line), pieces...)
-		return r, false
+		return r, path, false
 	}
 	n := 0
 	for n < len(pieces) && pieces[n].to <= at.Key {
@@ -70,7 +70,7 @@ func findRequest(line string, m *miner.Miner) (r request, withMessage bool) {
 	if n < len(pieces) {
 		r.after = join(at.To, len(line), pieces[n:]...)
 	}
-	return r, true
+	return r, path, true
 }
 
 // around returns the pattern of the lines with this request, given the pattern of their message field.
@@ -132,7 +132,7 @@ func pathPiece(line string, start, path int) (piece, string) {
 
 // requestFields returns the fields with the method and the path of a line in JSON or logfmt, in the order of the line.
 // It returns none unless the line also has a status: many programs add the method and the path to all their lines.
-func requestFields(line string, at miner.Place) (pieces []piece, r request) {
+func requestFields(line string, at miner.Place) (pieces []piece, r request, path int) {
 	// Behind the message and its quote, a byte is left for a wildcard.
 	free := at.To + 1
 	if strings.HasPrefix(line[at.To:], `"`) {
@@ -151,7 +151,8 @@ func requestFields(line string, at miner.Place) (pieces []piece, r request) {
 			pieces = append(pieces, piece{from: f.Key, to: f.To, text: line[f.Key:f.To]})
 		case logline.Path:
 			var p piece
-			p, r.path = pathPiece(line, f.Key, f.From+max(0, strings.IndexAny(line[f.From:f.To], `/\h`)))
+			path = f.From + max(0, strings.IndexAny(line[f.From:f.To], `/\h`))
+			p, r.path = pathPiece(line, f.Key, path)
 			pieces = append(pieces, p)
 		}
 		return true
@@ -164,9 +165,9 @@ func requestFields(line string, at miner.Place) (pieces []piece, r request) {
 	}
 	overlaps := func(p piece) bool { return at.Field && p.from < at.To && p.to > at.Key }
 	if !ok || slices.ContainsFunc(pieces, overlaps) {
-		return nil, request{}
+		return nil, request{}, 0
 	}
-	return pieces, r
+	return pieces, r, path
 }
 
 // leadingWords returns the words of line[from:to] that stand before its first field, as in "served status=200".

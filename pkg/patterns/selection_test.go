@@ -148,6 +148,9 @@ func TestWildcardsExtractTheirValues(t *testing.T) {
 		{`"GET /orders/# HTTP/1.1" 200 5`, 0, "orders", false},
 		{`::1 - - [04/Jan/2027:14:34:00 +0000] "GET /# HTTP/1.1" 200 5`, 0, "value", false},
 		{`[GIN] 2027/01/04 - 14:34:00 | 200 | 1ms | ::1 | GET      "/#"`, 0, "value", false},
+		{`{"method":"GET","uri":"/7?USER","status":200,"took":#}`, 0, "value", false},
+		{`time=2027/01/04 method=GET path=/7?USER status=200 took=#`, 0, "value", false},
+		{`[GIN] 2027/01/04 - 14:34:00 | 200 | #ms | ::1 | GET      "/7?USER"`, 0, "value", false},
 		{`"GET /orders/#/items HTTP/1.1" 200 5`, 0, "orders", false},
 		{`"GET /find?USER HTTP/1.1" 200 #`, 0, "find", false},
 	} {

@@ -55,14 +55,9 @@ func wildcardsOf(p *Pattern, m *miner.Miner, labelNames map[string]bool) []Wildc
 	})
 	if isRequest {
 		f.inPath = true
-		prefix, _, _ := strings.Cut(p.Path, miner.Wildcard)
 		out = append(out, f.within(p.Path, `[^\s"]+`, func(line string) string {
-			var path string
-			if at := strings.Index(line, message+" "+prefix); at >= 0 {
-				path = line[at+len(message+" "):]
-			} else if len(prefix) > len("/") { // A lone slash may be that of a date.
-				path = line[max(0, strings.Index(line, prefix)):]
-			}
+			_, at, _ := findRequest(line, m)
+			path := line[at:]
 			return path[:strings.IndexAny(path+" ", " \t\r\n\"")]
 		})...)
 	}
