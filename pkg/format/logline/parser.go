@@ -205,7 +205,9 @@ func (p *parser) addsTime(stamp *Stamp) bool {
 		return false
 	}
 	inStep := first.Minute == stamp.Minute && first.Second == stamp.Second
-	isSameDay := first.Day == stamp.Day && first.Month == stamp.Month && (first.Year == stamp.Year || first.Year == 0)
+	isSameYear := first.Year == stamp.Year || first.Year == 0 || stamp.Year == 0
+	isSwapped := first.Day == stamp.Month && first.Month == stamp.Day // One line does not show the order of a date.
+	isSameDay := isSameYear && (first.Day == stamp.Day && first.Month == stamp.Month || isSwapped)
 	isSame := inStep && first.Hour == stamp.Hour && (!stamp.Dated() || isSameDay)
 	if p.level != NoLevel {
 		return !isSame || !stamp.Dated()
