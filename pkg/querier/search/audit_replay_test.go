@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/membudget"
 	"logstore/internal/testshort"
 	"logstore/pkg/limits"
 	"logstore/pkg/ruler/rules"
@@ -204,4 +205,22 @@ func TestReplaySettings(t *testing.T) {
 	require.Regexp(t, "up to 1 series", got.Facts)
 	require.Empty(t, got.Summary)
 	require.Empty(t, got.Firings)
+}
+
+func TestReplayReturnsTheMemoryOfEachAttempt(t *testing.T) {
+	testshort.Skip(t)
+	s := newStore(t, inBucket)
+	for i := range 400 {
+		s.addAt(s.interval.End-int64(24*time.Hour), "auth", fmt.Sprint("peer=", i))
+	}
+	rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [2d])) > 0`)
+	const limit = 12 << 20
+	budget := membudget.New(limit, limit)
+	ctx, _, leave := budget.Enter(s.ctx)
+	defer leave()
+	got, err := AuditRule(ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Contains(t, got.Summary, "fired 400 times")
+	require.Regexp(t, "replayed every .* instead of every 1m", got.Facts)
+	require.Less(t, budget.Used(), int64(limit/100))
 }
