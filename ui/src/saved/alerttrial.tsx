@@ -1,4 +1,5 @@
 // How an alert would have behaved in a past time range.
+import { useMemo } from 'preact/hooks';
 import type { Series } from '../api';
 import { unitNamed, written } from '../explore/charts/measure';
 import { Icon } from '../icons/icon';
@@ -40,7 +41,8 @@ function axisTop(value: number): number {
 // Of many series it has those that come closest to firing.
 function Chart({ rule, series, start, end, step, times }: Props & { times: Interval[] }) {
   const order = rule.op?.[0] === '<' ? -1 : 1;
-  const few = series.toSorted((a, b) => order * (peakOf(b) - peakOf(a))).slice(0, mostDrawn);
+  const peaks = new Map(series.map((s) => [s, peakOf(s)]));
+  const few = series.toSorted((a, b) => order * (peaks.get(b)! - peaks.get(a)!)).slice(0, mostDrawn);
   const { limit } = rule;
   const hasThreshold = rule.op && rule.form.when !== 'none';
   const most = axisTop(Math.max(limit * 1.25, ...few.map(peakOf)));
@@ -115,7 +117,10 @@ function Ages({ rule, series, end }: Props) {
   );
 }
 
-export function Trial(props: Props) {
+// Trial goes through all values, which a key in another field of the form must not repeat.
+export const Trial = (props: Props) => useMemo(() => <Outcome {...props} />, Object.values(props));
+
+function Outcome(props: Props) {
   const { rule, series, start, end } = props;
   const fired = series
     .map((s) => ({ name: nameOf(s, rule), at: firings(s.values, rule, props) }))
