@@ -250,7 +250,8 @@ func (r *replay) report(fired []rules.FiredAlert) {
 		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
 		return
 	}
-	isCoarse := r.step > cmp.Or(time.Duration(r.rule.Group.Interval), r.rule.Options.DefaultInterval)
+	interval := cmp.Or(time.Duration(r.rule.Group.Interval), r.rule.Options.DefaultInterval)
+	isCoarse := r.step > interval || r.step >= replayedTime
 	if len(fired) == 0 && r.hasSamples && isCoarse {
 		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", day)
 		return

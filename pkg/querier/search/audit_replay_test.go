@@ -161,6 +161,11 @@ func TestReplayOfADailyRule(t *testing.T) {
 	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(187*time.Minute))
 	require.NoError(t, err)
 	require.Contains(t, got.Summary, "fired once")
+
+	rule.Group.Rules[0].For = rules.Duration(5 * time.Minute)
+	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(28*time.Hour))
+	require.NoError(t, err)
+	require.Contains(t, got.Summary, "too long to tell", "its wait may have begun before the replay")
 }
 
 func TestReplaySettings(t *testing.T) {
