@@ -48,8 +48,8 @@ func (st *ruleState) hasNamesakeIn(g *Group) bool {
 	return false
 }
 
-// maxCandidates is the most rules to which an alert is offered beside its successor. An edit of all rules of a
-// generated group would copy each alert for each rule.
+// maxCandidates is the most rules to which an alert is offered. Of more, only the successor and the rule at the former
+// position get it: an edit of all rules of a generated group would copy each alert for each rule.
 const maxCandidates = 20
 
 // succession says which rule goes on with the state of a former rule.
@@ -63,15 +63,15 @@ type succession struct {
 // successions returns the succession of each former rule. Its candidates are the namesakes with the same expression, or
 // else those that are new or edited. The closest pairs are made first, and no rule succeeds two others.
 func (e *Evaluator) successions(former []ruleID) []succession {
-	existed, words := map[[2]string]bool{}, map[string]map[string]int{}
+	existed, words := map[[2]string]bool{}, map[string]quotedWords{}
 	for _, id := range former {
 		existed[[2]string{id.name(), id.Expr}] = true
-		words[id.Expr] = weighedWords(id.Expr)
+		words[id.Expr] = quotedWordsOf(id.Expr)
 	}
 	namesakes := map[string][]*ruleState{}
 	for _, st := range e.rules {
 		namesakes[st.id.name()] = append(namesakes[st.id.name()], st)
-		words[st.id.Expr] = weighedWords(st.id.Expr)
+		words[st.id.Expr] = quotedWordsOf(st.id.Expr)
 	}
 	type pair struct {
 		former, closeness int
@@ -97,8 +97,9 @@ func (e *Evaluator) successions(former []ruleID) []succession {
 		if out[p.former].successor == nil && !isTaken[p.rule] {
 			out[p.former].successor = p.rule
 			isTaken[p.rule] = true
-			if len(out[p.former].candidates) > maxCandidates {
-				out[p.former].candidates = []*ruleState{p.rule}
+			if all := out[p.former].candidates; len(all) > maxCandidates {
+				isUnlikely := func(st *ruleState) bool { return st != p.rule && st.id.Key != former[p.former].Key }
+				out[p.former].candidates = slices.DeleteFunc(all, isUnlikely)
 			}
 		}
 	}
@@ -106,32 +107,35 @@ func (e *Evaluator) successions(former []ruleID) []succession {
 }
 
 var (
-	streamSelector = regexp.MustCompile(`{\w+[=!][^}]*}`)
+	streamSelector = regexp.MustCompile(`{\w+[=!](` + quotedText.String() + `|[^}"])*}`)
 	quotedText     = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 	nameOrWord     = regexp.MustCompile(`[\pL\w-]+`)
 )
 
-// weighedWords returns the quoted words of an expression, each with its weight. Those of its filters only break a tie,
-// because namesakes mostly share them.
-func weighedWords(expr string) map[string]int {
-	const inFilter, inSelector = 2, 1 << 16
-	words := map[string]int{}
-	add := func(text string, weight int) {
-		for _, word := range nameOrWord.FindAllString(strings.Join(quotedText.FindAllString(text, -1), ""), -1) {
-			words[word] = weight
-		}
+// quotedWords has the words in the values of an expression's selectors, and those in its other strings.
+type quotedWords [2][]string
+
+func quotedWordsOf(expr string) (words quotedWords) {
+	selectors := strings.Join(streamSelector.FindAllString(expr, -1), "")
+	for i, part := range []string{selectors, streamSelector.ReplaceAllString(expr, "")} {
+		words[i] = nameOrWord.FindAllString(strings.Join(quotedText.FindAllString(part, -1), ""), -1)
 	}
-	add(expr, inFilter)
-	add(strings.Join(streamSelector.FindAllString(expr, -1), ""), inSelector)
 	return words
 }
 
-// closeness ranks two namesakes by the words of the former that the other still has, and then by position.
-// words has the weighedWords of each expression.
-func closeness(former, other ruleID, words map[string]map[string]int) (rank int) {
+// closeness ranks two namesakes by the share of the former's words that the other still has, and then by position.
+// The selectors weigh as much as the filters, because namesakes may share either.
+func closeness(former, other ruleID, words map[string]quotedWords) (rank int) {
+	const whole = 1 << 20
 	others := words[other.Expr]
-	for word, weight := range words[former.Expr] {
-		rank += min(weight, others[word])
+	for i, part := range words[former.Expr] {
+		kept := 0
+		for _, word := range part {
+			if slices.Contains(others[i], word) {
+				kept++
+			}
+		}
+		rank += 2 * (whole * kept / max(1, len(part)))
 	}
 	if former.Key == other.Key {
 		rank++

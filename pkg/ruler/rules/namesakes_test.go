@@ -181,18 +181,36 @@ func TestSharedFilterMakesNoSuccessor(t *testing.T) {
 	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
 	w.edit(group(`{app="shop"} |= "err"`, `{app="mail"} |= "connection refused"`), epoch)
 	require.Equal(t, "firing", w.e.Status("").Rules[0].State)
+
+	w = watch(t, group(`{job="all"} |= "shop"`), 0)
+	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+	w.edit(group(`{job=~"a.+"} |= "shop"`, `{job="all"} |= "mail"`), epoch)
+	require.Equal(t, "firing", w.e.Status("").Rules[0].State, "nor does a shared selector")
 }
 
-func TestEditOfManyNamesakesCopiesNoAlert(t *testing.T) {
+func TestRuleAtTheSamePositionIsOfferedTheAlertAmongMany(t *testing.T) {
+	var others strings.Builder
+	for i := range 2 * maxCandidates {
+		fmt.Fprintf(&others, "mail%d>0 ", i)
+	}
+	w := firingShop(t, "a|b|shop>0 "+others.String())
+	w.edit(namesakesOf("shop>1 "+strings.ReplaceAll(others.String(), ">0", ">1")+"a|b|new>1"), epoch)
+	w.evaluate(epoch, onlyShopFails)
+	require.Empty(t, w.changes)
+}
+
+func TestEditOfManyNamesakesCopiesAnAlertOnce(t *testing.T) {
 	var others strings.Builder
 	for i := range 2 * maxCandidates {
 		fmt.Fprintf(&others, "mail%d>0 ", i)
 	}
 	w := firingShop(t, others.String()+"shop>0")
 	w.edit(namesakesOf("shop>1 "+strings.ReplaceAll(others.String(), ">0", ">1")), epoch)
+	copies := 0
 	for _, st := range w.e.rules {
-		require.Empty(t, st.offered)
+		copies += len(st.offered)
 	}
+	require.Equal(t, 1, copies, "for the rule at the former position")
 	w.evaluate(epoch, onlyShopFails)
 	require.Empty(t, w.changes)
 }
