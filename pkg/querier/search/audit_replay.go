@@ -29,6 +29,8 @@ const (
 	templatePoints = 20
 	// longStep is the step from which a replay ends now, and not at a multiple of the step.
 	longStep = 2 * time.Hour
+	// leastWindowStep is the shortest step at which the lines between the windows of a rule are read.
+	leastWindowStep = 10 * time.Second
 	// stepsAtOnce is the number of steps of one query. A day of minutes takes four queries.
 	stepsAtOnce = 361
 )
@@ -85,7 +87,24 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 		a.err = nil
 		return true, failure
 	}
+	if step := max(longestStep, leastWindowStep); failure == nil && step < interval {
+		// The ruler's windows lie elsewhere in each interval, so it may meet the lines between those of the replay.
+		found, failure := a.newReplay(rule, expr, step).findsValues(expr)
+		return hasValues || found, failure
+	}
 	return hasValues, failure
+}
+
+// findsValues reports whether an expression has a value at some step, whatever its threshold.
+func (r *replay) findsValues(expr syntax.SampleExpr) (_ bool, failure error) {
+	if syntax.IsScalar(expr) {
+		return true, nil
+	}
+	if value, op, _ := comparisonOf(expr); op != "" && firstCondition(expr) == expr {
+		expr = value
+	}
+	most, failure := r.extreme(syntax.OpCount, expr)
+	return most != nil, failure
 }
 
 func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.Duration) *replay {

@@ -229,3 +229,22 @@ func TestReplayReturnsTheMemoryOfEachAttempt(t *testing.T) {
 	require.Regexp(t, "replayed every .* instead of every 1m", got.Facts)
 	require.Less(t, budget.Used(), int64(limit/100))
 }
+
+func TestLinesBetweenTheWindowsOfAReplay(t *testing.T) {
+	s := newStore(t, inBucket)
+	for at := s.interval.End - int64(26*time.Hour); at < s.interval.End; at += int64(time.Minute) {
+		s.addAt(at, "shop", choose(at%int64(time.Hour) == int64(20*time.Minute), "panic: boom", `{"a":1}`))
+	}
+	warnings := func(expr string) []string {
+		rule := alertOn(expr)
+		rule.Group.Interval = rules.Duration(time.Hour)
+		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+		require.NoError(t, err)
+		require.Empty(t, got.Unchecked)
+		return got.Warnings
+	}
+	const shop = `(count_over_time({service_name="shop"} `
+	require.Regexp(t, "It failed in the last day", warnings(`sum by (a) `+shop+`| json [5m])) > 1000`))
+	require.Empty(t, warnings(`sum`+shop+`|= "panic" [5m])) / sum by (host) `+shop+`[5m])) > 0.5`))
+	require.Regexp(t, "cannot match", warnings(`sum`+shop+`[5m])) / sum by (service_name) `+shop+`[5m])) > 0.5`))
+}
