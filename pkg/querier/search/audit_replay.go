@@ -132,8 +132,10 @@ func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.
 	}
 }
 
-// matrix runs a query at all steps. A series may be in it several times.
-func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all engine.Matrix, failure error) {
+// matrix runs a query at all steps, and expects so many templates for each point. A series may be in it several times.
+func (r *replay) matrix(
+	ctx context.Context, text string, expr syntax.Expr, templates int,
+) (all engine.Matrix, failure error) {
 	// The memory of a query grows with its steps times its series, but each query reads a whole window again.
 	length := stepsAtOnce * min(r.step, replayedTime)
 	for _, agg := range rangesIn(expr) {
@@ -159,7 +161,7 @@ func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all
 		for _, series := range matrix {
 			points += len(series.Points)
 		}
-		if points*(1+templatePoints*r.rule.Group.ValueTemplates()) > maxReplayedPoints {
+		if points*(1+templatePoints*templates) > maxReplayedPoints {
 			r.err = cmp.Or(r.err, errTooManyPoints)
 			return nil, nil
 		}
@@ -171,7 +173,7 @@ func (r *replay) matrix(ctx context.Context, text string, expr syntax.Expr) (all
 // extreme returns the highest or the lowest point of an aggregation, or nil if it has no point.
 func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, failure error) {
 	expr := &syntax.VectorAggregation{Op: op, Expr: of}
-	matrix, failure := r.matrix(r.user, expr.String(), expr)
+	matrix, failure := r.matrix(r.user, expr.String(), expr, 0)
 	for _, series := range matrix {
 		for _, p := range series.Points {
 			// Of equal values, the latest is the most useful.
@@ -248,7 +250,7 @@ func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.
 		if rules.WantsAllSeries(ctx) {
 			ctx = querier.WithInternalQueries(ctx, "")
 		}
-		matrix, failure := r.matrix(ctx, text, expr)
+		matrix, failure := r.matrix(ctx, text, expr, r.rule.Group.ValueTemplates())
 		result = replayed{samples: map[int64][]rules.Sample{}, failure: failure}
 		for _, series := range matrix {
 			for _, p := range series.Points {

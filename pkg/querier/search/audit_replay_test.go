@@ -248,3 +248,15 @@ func TestLinesBetweenTheWindowsOfAReplay(t *testing.T) {
 	require.Empty(t, warnings(`sum`+shop+`|= "panic" [5m])) / sum by (host) `+shop+`[5m])) > 0.5`))
 	require.Regexp(t, "cannot match", warnings(`sum`+shop+`[5m])) / sum by (service_name) `+shop+`[5m])) > 0.5`))
 }
+
+func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
+	s := newStore(t, inBucket)
+	rule := alertOn(`(sum(count_over_time({service_name="shop"} [10s])) or vector(0)) > 1000`)
+	rule.Group.Rules[0].Labels = map[string]string{}
+	for i := range 6 {
+		rule.Group.Rules[0].Labels[fmt.Sprint("l", i)] = "{{ $value }}"
+	}
+	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Empty(t, got.Unchecked)
+}
