@@ -7,7 +7,7 @@ const { canSplit, splitBy, withFigure } = await source('explore/charts/split.ts'
 const { titleOf } = await source('explore/charts/title.ts');
 const { allLevels, levelsIn, onlyLevels } = await source('explore/fields/levels.ts');
 const { isMetric, logPart } = await source('logql.ts');
-const { durationMs, firings, ruleYAML, toStored } = await source('saved/rule.ts');
+const { durationMs, endingWith, firings, ruleYAML, toStored } = await source('saved/rule.ts');
 
 test('a chart is split by a label or a field', () => {
   const pod = { name: 'pod', sources: ['label'] };
@@ -62,31 +62,14 @@ test('a rule includes the newest lines on request', () => {
   assert.doesNotMatch(yaml(rule), /lines/);
 });
 
-test('the step that has begun counts, unless its lack of lines may be the cause', () => {
-  const count = 'sum(count_over_time({app="a-1"} | json | status<500 |= "offset" [5m]))';
-  for (const step of [60e3, 600e3]) {
-    const schedule = { step, end: step / 2, wait: 0, keep: 0 };
-    const fired = (op, limit, watched) => firings([[step / 1e3, '9']], { op, limit, watched }, schedule);
-    for (const watched of [count, `${count} / ${count}`, `${count} * 60`]) {
-      assert.deepEqual(fired('>', 0, watched), [[step / 2, step / 2]], watched);
-    }
-    const silent = { op: '>', limit: 5, watched: `time() - ${count}`, form: { when: 'silent' } };
-    assert.equal(firings([[step / 2e3, '9']], silent, schedule).length, 1);
-    assert.equal(fired('!=', 0, count).length, 1);
-    assert.equal(fired(undefined, 0, count).length, 1);
-    for (const [op, limit, watched] of [
-      ['<', 10, count],
-      ['==', 9, count],
-      ['!=', 3, count],
-      ['>', 0, `${count} - ${count}`],
-      ['>', 0, `${count.replace(']', '] offset 1d')} / ${count}`],
-      ['>', 0, `${count} and ${count} < 3`],
-      [undefined, 0, `${count} unless ${count}`],
-      [undefined, 0, 'sum(absent_over_time({app="a"}[5m]))'],
-    ]) {
-      assert.deepEqual(fired(op, limit, watched), [], `${watched} ${op}`);
-    }
-  }
+test('a preview ends with the values at the end of its range', () => {
+  const series = (pod, ...values) => ({ metric: { pod }, values: values.map(([at, v]) => [at, `${v}`]) });
+  const steps = [series('a', [0, 1], [60, 9]), series('b', [60, 9]), series('c', [0, 1])];
+  const got = endingWith(steps, [series('d', [30, 9]), series('a', [30, 2])], 30e3);
+  assert.deepEqual(got, [series('a', [0, 1], [30, 2]), series('c', [0, 1]), series('d', [30, 9])]);
+  const schedule = { step: 60e3, end: 30e3, wait: 0, keep: 0 };
+  const fired = got.map(({ values }) => firings(values, { op: '>', limit: 5 }, schedule));
+  assert.deepEqual(fired, [[], [], [[30e3, 30e3]]]);
 });
 
 test('an alert would have fired when the ruler says so', () => {
@@ -101,8 +84,7 @@ test('an alert would have fired when the ruler says so', () => {
     assert.deepEqual(minutes(values, { op: '>', limit: 5 }, example), example.fires);
     assert.deepEqual(minutes(values, { op: '>=', limit: 9 }, example), example.fires);
     assert.deepEqual(minutes(values, { op: '>', limit: 9 }, example), []);
-    // The store rounds the end of the range up to a whole step, whose count is low.
-    const low = [...values, [values.length * 60, '9']].map(([at, value]) => [at, `${-value}`]);
+    const low = values.map(([at, value]) => [at, `${-value}`]);
     assert.deepEqual(minutes(low, { op: '<', limit: -5 }, example), example.fires);
     const present = values.filter(([, value]) => value === '9');
     assert.deepEqual(minutes(present, {}, example), example.fires);

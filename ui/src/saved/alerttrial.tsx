@@ -6,6 +6,7 @@ import { Icon } from '../icons/icon';
 import { Axis } from '../parts';
 import { clockText, spanText } from '../span';
 import { emptyGroup } from '../text';
+import { useZone } from '../zone';
 import { union } from './export';
 import type { Meaning } from './meaning';
 import { firings, holds, type Schedule } from './rule';
@@ -118,7 +119,7 @@ function Ages({ rule, series, end }: Props) {
 }
 
 // Trial goes through all values, which a key in another field of the form must not repeat.
-export const Trial = (props: Props) => useMemo(() => <Outcome {...props} />, Object.values(props));
+export const Trial = (props: Props) => useMemo(() => <Outcome {...props} />, [...Object.values(props), useZone()]);
 
 function Outcome(props: Props) {
   const { rule, series, start, end } = props;

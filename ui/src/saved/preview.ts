@@ -1,10 +1,10 @@
 // The rule that the store makes of the form of an alert, and the values that it would have had.
 import { useEffect, useState } from 'preact/hooks';
-import { json, ns, type Series } from '../api';
+import { json, ns, type Series, type Times } from '../api';
 import { isMetric } from '../logql';
 import { type Search, searchOf } from '../search/refine';
 import { type Form, loadValues, type Meaning, rulePath } from './meaning';
-import { compares, mayGroup, proposeThreshold } from './rule';
+import { compares, endingWith, mayGroup, proposeThreshold } from './rule';
 
 interface Preview {
   // of is the input that this is the preview of.
@@ -24,6 +24,23 @@ export const hasWhere = (search?: Search | null) => search?.pipes?.steps.some(({
 export const draft = (form: Form, more = {}, signal?: AbortSignal) =>
   json<Meaning>(rulePath, { ...form, by: form.by && `${form.by},`, ...more }, signal);
 
+interface Instant {
+  data: { resultType: string; result: { metric: Series['metric']; value: [number, string] }[] };
+}
+
+// valuesUntilEnd adds the value at the end of the range, since the ruler may have run after the last whole step.
+async function valuesUntilEnd(rule: Meaning, query: string, times: Times & { step: number }, signal: AbortSignal) {
+  // The age of a silent group needs no second query over its long window.
+  const isNeeded = times.end % times.step > 0 && rule.form.when !== 'silent';
+  const [{ series }, newest] = await Promise.all([
+    loadValues(rule, query, times, signal),
+    isNeeded ? json<Instant>('/loki/api/v1/query', { query, time: ns(times.end) }, signal, 'Source=ui') : undefined,
+  ]);
+  if (newest?.data.resultType !== 'vector') return series;
+  const last = newest.data.result.map(({ metric, value }): Series => ({ metric, values: [value] }));
+  return endingWith(series, last, times.end);
+}
+
 // usePreview runs the query of a rule, and again after a pause in typing. expr is that of the rule that is edited.
 export function usePreview(input: Form, expr: string | undefined, start: number, end: number, step: number) {
   const [preview, set] = useState<Preview>();
@@ -41,7 +58,7 @@ export function usePreview(input: Form, expr: string | undefined, start: number,
       const by = !metric && mayGroup(when) ? (input.by ?? known?.rule?.form.by) : undefined;
       const rule = await ask(hasWhere(next.search) ? { q, window } : { ...input, q, by });
       next.rule = rule;
-      const load = async (query: string) => (await loadValues(rule, query, { start, end, step }, stop.signal)).series;
+      const load = (query: string) => valuesUntilEnd(rule, query, { start, end, step }, stop.signal);
       // If there are too many groups to draw, those that fire may still be few.
       const series: Series[] =
         (known?.rule?.watched === rule.watched && !known.onlyFiring && known.series) ||

@@ -1,6 +1,6 @@
 // A rule as its form shows it: its stored form, and the times in which it would have fired.
+import type { Series } from '../api';
 import { unitNamed } from '../explore/charts/measure';
-import { blanked } from '../search/terms';
 import { durationMs } from '../units';
 import { threshold as highThreshold } from './export';
 import type { Condition, Meaning } from './meaning';
@@ -91,23 +91,27 @@ export interface Schedule {
   keep: number;
 }
 
-// watchesLack tells whether fewer lines may make the condition of a rule hold.
-const watchesLack = ({ op = '', limit, watched = '' }: Meaning) =>
-  /^[<=]/.test(op) ||
-  (op === '!=' && limit !== 0) ||
-  /\b(absent_over_time|offset|unless)\b|(\)|\b\d+)\s*(-|<|==)/.test(blanked(watched));
+// endingWith ends the series of a range query with their values at the end of the range. The store's last step lies
+// beyond it, and the window of that step may still lack lines.
+export function endingWith(series: Series[], newest: Series[], end: number): Series[] {
+  const byLabels = new Map<string, Series>();
+  const past = series.map((s) => ({ ...s, values: s.values.filter(([seconds]) => seconds * 1e3 < end) }));
+  for (const { metric, values } of [...past, ...newest]) {
+    const key = JSON.stringify(Object.entries(metric).sort());
+    if (values.length) byLabels.set(key, { metric, values: [...(byLabels.get(key)?.values ?? []), ...values] });
+  }
+  return [...byLabels.values()];
+}
 
 // firings are the times from when the alert of a series fires until it is resolved, or until the last evaluation. The
 // form does not ask the store, so that it follows each key. pkg/ruler/rules/testdata/firings.json ties it to the ruler.
 export function firings(values: [number, string][], rule: Meaning, { step, end, wait, keep }: Schedule) {
   const whole = (ms: number) => Math.ceil(ms / step) * step;
   const complete = end - (end % step);
-  // The ruler may have run in the step that has begun, but its window still lacks lines. loadValues corrects an age.
-  const last = watchesLack(rule) && rule.form?.when !== 'silent' ? complete : whole(end);
   const runs: [from: number, to: number][] = [];
   for (const [seconds, text] of values) {
     const at = seconds * 1e3;
-    if (!holds(Number(text), rule) || at > last) continue;
+    if (!holds(Number(text), rule)) continue;
     const before = runs.at(-1);
     if (!before || at > before[1]) runs.push([at + whole(wait), 0]);
     const run = runs.at(-1)!;

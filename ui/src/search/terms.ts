@@ -15,7 +15,7 @@ const resultPipes = 'stats|top|histogram|sort|limit|head|fields';
 const pipe = pipeOf(`where|${resultPipes}`);
 const resultPipe = pipeOf(resultPipes);
 const blank = (text: string) => '"'.repeat(text.length);
-export const blanked = (text: string) => text.replace(strings, blank).replace(/#.*/g, blank);
+const blanked = (text: string) => text.replace(strings, blank).replace(/#.*/g, blank);
 
 // firstPipe returns the position of the first pipe that is not a stage of LogQL, or -1.
 export const firstPipe = (text: string) => blanked(text).search(pipe);
