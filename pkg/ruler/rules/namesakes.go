@@ -123,19 +123,15 @@ func quotedWordsOf(expr string) (words quotedWords) {
 	return words
 }
 
-// closeness ranks two namesakes by the share of the former's words that the other still has, and then by position.
-// The selectors weigh as much as the filters, because namesakes may share either.
+// closeness ranks two namesakes by whether the other still has all words of the former's selectors, and all of its
+// filters, and then by position. Some of the words prove nothing, because namesakes share many.
 func closeness(former, other ruleID, words map[string]quotedWords) (rank int) {
-	const whole = 1 << 20
 	others := words[other.Expr]
 	for i, part := range words[former.Expr] {
-		kept := 0
-		for _, word := range part {
-			if slices.Contains(others[i], word) {
-				kept++
-			}
+		isLost := func(word string) bool { return !slices.Contains(others[i], word) }
+		if slices.Equal(part, others[i]) || !slices.ContainsFunc(part, isLost) {
+			rank += 2
 		}
-		rank += 2 * (whole * kept / max(1, len(part)))
 	}
 	if former.Key == other.Key {
 		rank++

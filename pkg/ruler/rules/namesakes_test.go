@@ -186,6 +186,11 @@ func TestSharedFilterMakesNoSuccessor(t *testing.T) {
 	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
 	w.edit(group(`{job=~"a.+"} |= "shop"`, `{job="all"} |= "mail"`), epoch)
 	require.Equal(t, "firing", w.e.Status("").Rules[0].State, "nor does a shared selector")
+
+	w = watch(t, group(`{app="shop", env="prod"} |= "error"`), 0)
+	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+	w.edit(group(`{app="shop", env="prod"} |= "failed"`, `{app="mail", env="prod"} |= "error"`), epoch)
+	require.Equal(t, "firing", w.e.Status("").Rules[0].State, "nor a shared filter with a part of the selector")
 }
 
 func TestRuleAtTheSamePositionIsOfferedTheAlertAmongMany(t *testing.T) {
