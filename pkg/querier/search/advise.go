@@ -92,8 +92,8 @@ func (a *adviser) advisePart(p part, taken ...string) {
 	}
 	// This check comes last, because it reads all lines unless a comparison has failed.
 	whole := a.interval
-	if page := listedLines(&p.pipes); page > 0 && taken == nil { // A page must not cost a scan of the whole range.
-		a.interval.Start = a.startOfPage(lines, page)
+	if listsNewestLines(&p.pipes) && taken == nil { // A page must not cost a scan of the whole range.
+		a.interval.Start = a.startOfPage(lines)
 	}
 	if a.interval.Start < a.interval.End {
 		for _, note := range a.failedComparisons(lines) {

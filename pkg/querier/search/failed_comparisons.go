@@ -43,27 +43,18 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 	return notes
 }
 
-// A list is checked for failed comparisons as far as its limit, within these bounds.
-const (
-	checkedPage  = 100
-	checkedTable = 5000
-)
+// checkedPage is the number of lines of a list that are checked for failed comparisons.
+const checkedPage = 100
 
-// listedLines returns how many of the newest lines some pipes show at first, or 0 if they need all lines.
-func listedLines(p *searchexpr.Pipes) int {
+// listsNewestLines reports whether some pipes can end before they have read all lines.
+func listsNewestLines(p *searchexpr.Pipes) bool {
 	isNewestFirst := p.SortBy == "" || p.SortsByTime && p.Descending
-	switch {
-	case len(p.Columns) > 0 || p.By != nil || p.Histogram != "" || !isNewestFirst:
-		return 0
-	case p.Fields != nil && p.Limit == 0:
-		return checkedTable
-	}
-	return min(max(p.Limit, checkedPage), checkedTable)
+	return len(p.Columns) == 0 && p.By == nil && p.Histogram == "" && isNewestFirst
 }
 
 // startOfPage returns the time from which a query with a comparison has its first page of lines, or the end of the time
 // range if that page shows that no comparison has failed.
-func (l *lookups) startOfPage(query *syntax.LogQuery, page int) int64 {
+func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 	compares := func(stage syntax.Stage) bool {
 		filter, ok := stage.(*syntax.LabelFilterStage)
 		return ok && filtersIn[*syntax.NumberFilter](filter.Filter) != nil
@@ -72,7 +63,7 @@ func (l *lookups) startOfPage(query *syntax.LogQuery, page int) int64 {
 		return l.interval.Start
 	}
 	start, mayHaveFailed := l.interval.End, slices.ContainsFunc(query.Stages, mayHideErrors)
-	for _, stream := range l.newest(query, page) {
+	for _, stream := range l.newest(query, checkedPage) {
 		mayHaveFailed = mayHaveFailed || stream.Labels.Has(errorLabel)
 		for i := range stream.Entries {
 			start = min(start, stream.Entries[i].Timestamp)
