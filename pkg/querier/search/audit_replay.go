@@ -59,10 +59,7 @@ var errTooManyPoints = errors.New("too many samples")
 func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues bool, failure error) {
 	interval := cmp.Or(time.Duration(rule.Group.Interval), rule.Options.DefaultInterval)
 	const leastStep = replayedTime / querier.MaxPoints
-	longestStep := replayedTime // Beyond a window, the steps would pass over the very incident that is too large.
-	for _, r := range rangesIn(expr) {
-		longestStep = min(longestStep, r.Range)
-	}
+	longestStep := shortestWindow(expr) // Longer steps would pass over the very incident that is too large.
 	facts, earlier := len(a.out.Facts), a.err
 	user := a.user
 	for step := interval * (leastStep/interval + 1); ; step = min(5*step, longestStep) {
@@ -87,24 +84,24 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 		a.err = nil
 		return true, failure
 	}
-	if step := max(longestStep, leastWindowStep); failure == nil && step < interval {
-		// The ruler's windows lie elsewhere in each interval, so it may meet the lines between those of the replay.
-		found, failure := a.newReplay(rule, expr, step).findsValues(expr)
-		return hasValues || found, failure
-	}
 	return hasValues, failure
 }
 
-// findsValues reports whether an expression has a value at some step, whatever its threshold.
-func (r *replay) findsValues(expr syntax.SampleExpr) (_ bool, failure error) {
-	if syntax.IsScalar(expr) {
-		return true, nil
+func shortestWindow(expr syntax.SampleExpr) time.Duration {
+	window := replayedTime
+	for _, r := range rangesIn(expr) {
+		window = min(window, r.Range)
 	}
-	if value, op, _ := comparisonOf(expr); op != "" && firstCondition(expr) == expr {
-		expr = value
+	return window
+}
+
+// withoutGaps returns a replay whose windows cover the day. The ruler's windows lie elsewhere in each interval, so it
+// may meet the lines between those of r.
+func (r *replay) withoutGaps(expr syntax.SampleExpr) *replay {
+	if step := max(shortestWindow(expr), leastWindowStep); step < r.step && !syntax.IsScalar(expr) {
+		return r.newReplay(r.rule, expr, step)
 	}
-	most, failure := r.extreme(syntax.OpCount, expr)
-	return most != nil, failure
+	return r
 }
 
 func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.Duration) *replay {
@@ -194,17 +191,18 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 	day := r.period(replayedTime)
 	isAlert := r.rule.Group.Rules[0].Record == ""
 	head := firstCondition(expr)
+	whole := r.withoutGaps(expr)
 	mayHold := true
 	if value, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(expr) {
 		word, aggregate := "highest", syntax.OpMax
 		if op[0] == '<' || op == "==" {
 			word, aggregate = "lowest", syntax.OpMin
 		}
-		best, err := r.extreme(aggregate, value)
+		best, err := whole.extreme(aggregate, value)
 		if isAlert && errors.Is(err, engine.ErrPipeline) {
 			failure = err
 			value, _, _ = comparisonOf(firstCondition(rules.SkippingErrors(r.text).(syntax.SampleExpr)))
-			best, err = r.extreme(aggregate, value)
+			best, err = whole.extreme(aggregate, value)
 		}
 		if err != nil {
 			return false, err
@@ -229,11 +227,16 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 		fired, err = rules.Replay(r.user, r.rule.Group, r.rule.Options, start, end, r.step, r.query)
 		r.err = cmp.Or(r.err, r.user.Err())
 		err = cmp.Or(r.results[r.text].failure, err)
+		if whole != r && len(fired) == 0 {
+			most, err := whole.extreme(syntax.OpCount, expr)
+			whole.hasSamples, failure = most != nil, cmp.Or(failure, err)
+		}
 	case !syntax.IsScalar(expr):
-		err = r.countSeries(expr)
+		err = whole.countSeries(expr)
 	}
+	r.hasSamples = r.hasSamples || whole.hasSamples
 	if isAlert && r.err == nil && (err == nil || r.hasSamples || errors.Is(err, engine.ErrPipeline)) {
-		r.report(fired)
+		r.report(fired, whole != r)
 	}
 	return r.hasSamples || hasValues && head == expr, cmp.Or(failure, err)
 }
@@ -265,14 +268,14 @@ func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.
 }
 
 // report says how often the rule would have fired.
-func (r *replay) report(fired []rules.FiredAlert) {
+func (r *replay) report(fired []rules.FiredAlert, hasGaps bool) {
 	day := r.period(replayedTime)
 	if time.Duration(r.rule.Group.Rules[0].For) > r.end.Sub(r.start) {
 		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
 		return
 	}
 	interval := cmp.Or(time.Duration(r.rule.Group.Interval), r.rule.Options.DefaultInterval)
-	isCoarse := r.step > interval || r.step >= replayedTime
+	isCoarse := hasGaps || r.step > interval || r.step >= replayedTime
 	if len(fired) == 0 && r.hasSamples && isCoarse {
 		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", day)
 		return

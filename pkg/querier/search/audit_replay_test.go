@@ -235,18 +235,24 @@ func TestLinesBetweenTheWindowsOfAReplay(t *testing.T) {
 	for at := s.interval.End - int64(26*time.Hour); at < s.interval.End; at += int64(time.Minute) {
 		s.addAt(at, "shop", choose(at%int64(time.Hour) == int64(20*time.Minute), "panic: boom", `{"a":1}`))
 	}
-	warnings := func(expr string) []string {
+	audit := func(expr string) Audit {
 		rule := alertOn(expr)
 		rule.Group.Interval = rules.Duration(time.Hour)
 		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 		require.NoError(t, err)
 		require.Empty(t, got.Unchecked)
-		return got.Warnings
+		return got
 	}
+	warnings := func(expr string) []string { return audit(expr).Warnings }
 	const shop = `(count_over_time({service_name="shop"} `
 	require.Regexp(t, "It failed in the last day", warnings(`sum by (a) `+shop+`| json [5m])) > 1000`))
 	require.Empty(t, warnings(`sum`+shop+`|= "panic" [5m])) / sum by (host) `+shop+`[5m])) > 0.5`))
 	require.Regexp(t, "cannot match", warnings(`sum`+shop+`[5m])) / sum by (service_name) `+shop+`[5m])) > 0.5`))
+
+	got := audit(`sum` + shop + `|= "panic" [5m])) > 0`)
+	require.Regexp(t, "highest value in the last day was 1,", got.Facts)
+	require.Contains(t, got.Summary, "Its condition held")
+	require.Contains(t, audit(`sum`+shop+`|= "panic" [5m])) > 1`).Summary, "would not have fired")
 }
 
 func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
