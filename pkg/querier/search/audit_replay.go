@@ -57,7 +57,7 @@ var errTooManyPoints = errors.New("too many samples")
 
 // replayDay runs the replay at the rule's interval, or at a longer step if its results are too large for that.
 func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues bool, failure error) {
-	interval := cmp.Or(time.Duration(rule.Group.Interval), rule.Options.DefaultInterval)
+	interval := rule.Options.IntervalOf(&rule.Group)
 	const leastStep = replayedTime / querier.MaxPoints
 	longestStep := shortestWindow(expr) // Longer steps would pass over the very incident that is too large.
 	facts, earlier := len(a.out.Facts), a.err
@@ -274,8 +274,7 @@ func (r *replay) report(fired []rules.FiredAlert, hasGaps bool) {
 		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
 		return
 	}
-	interval := cmp.Or(time.Duration(r.rule.Group.Interval), r.rule.Options.DefaultInterval)
-	isCoarse := hasGaps || r.step > interval || r.step >= replayedTime
+	isCoarse := hasGaps || r.step > r.rule.Options.IntervalOf(&r.rule.Group) || r.step >= replayedTime
 	if len(fired) == 0 && r.hasSamples && isCoarse {
 		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", day)
 		return

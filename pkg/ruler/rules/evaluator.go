@@ -117,10 +117,7 @@ type ruleState struct {
 
 // NewEvaluator returns a group without any state yet.
 func NewEvaluator(g Group, opts Options) *Evaluator {
-	e := &Evaluator{group: g, opts: opts, interval: time.Duration(g.Interval)}
-	if e.interval <= 0 {
-		e.interval = opts.DefaultInterval
-	}
+	e := &Evaluator{group: g, opts: opts, interval: opts.IntervalOf(&g)}
 	namesakes := map[string]int{}
 	for _, r := range g.Rules {
 		st := &ruleState{rule: r, query: r.Expr, active: alerts{}, labels: g.labelsOf(&r), series: map[string]labels.Labels{}}
@@ -148,6 +145,14 @@ func (e *Evaluator) Group() Group { return e.group }
 
 // offset returns the query offset of the group.
 func (e *Evaluator) offset() time.Duration { return e.opts.OffsetOf(&e.group) }
+
+// IntervalOf returns the time between the evaluations of a group.
+func (o *Options) IntervalOf(g *Group) time.Duration {
+	if g.Interval <= 0 {
+		return o.DefaultInterval
+	}
+	return time.Duration(g.Interval)
+}
 
 // OffsetOf returns the query offset of a group.
 func (o *Options) OffsetOf(g *Group) time.Duration {
