@@ -42,6 +42,8 @@ export interface Entry { ts: string; line: string; labels: Labels; meta: EntryMe
 export interface Series { metric: Labels; values: [number, string][] }
 export interface Field { label: string; type: string; cardinality: number; parsers: string[] | null; jsonPath?: string[] }
 
+export const keyOf = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
+
 // LokiError is an answer other than 2xx; its message is the server's text.
 export class LokiError extends Error {
   constructor(readonly status: number, message: string) { super(message); }

@@ -1,6 +1,7 @@
 // The rule that the store makes of the form of an alert, and the values that it would have had.
 import { useEffect, useState } from 'preact/hooks';
 import { json, ns, type Series, type Times } from '../api';
+import { instant } from '../explore/table/groups';
 import { isMetric } from '../logql';
 import { type Search, searchOf } from '../search/refine';
 import { type Form, loadValues, type Meaning, rulePath } from './meaning';
@@ -24,17 +25,13 @@ export const hasWhere = (search?: Search | null) => search?.pipes?.steps.some(({
 export const draft = (form: Form, more = {}, signal?: AbortSignal) =>
   json<Meaning>(rulePath, { ...form, by: form.by && `${form.by},`, ...more }, signal);
 
-interface Instant {
-  data: { resultType: string; result: { metric: Series['metric']; value: [number, string] }[] };
-}
-
 // valuesUntilEnd adds the value at the end of the range, since the ruler may have run after the last whole step.
 async function valuesUntilEnd(rule: Meaning, query: string, times: Times & { step: number }, signal: AbortSignal) {
   // The age of a silent group needs no second query over its long window.
   const isNeeded = times.end % times.step > 0 && rule.form.when !== 'silent';
   const [{ series }, newest] = await Promise.all([
     loadValues(rule, query, times, signal),
-    isNeeded ? json<Instant>('/loki/api/v1/query', { query, time: ns(times.end) }, signal, 'Source=ui') : undefined,
+    isNeeded ? instant(query, times, signal) : undefined,
   ]);
   if (newest?.data.resultType !== 'vector') return series;
   const last = newest.data.result.map(({ metric, value }): Series => ({ metric, values: [value] }));

@@ -1,5 +1,5 @@
 // A rule as its form shows it: its stored form, and the times in which it would have fired.
-import type { Series } from '../api';
+import { keyOf, type Series } from '../api';
 import { unitNamed } from '../explore/charts/measure';
 import { durationMs } from '../units';
 import { threshold as highThreshold } from './export';
@@ -96,9 +96,9 @@ export interface Schedule {
 export function endingWith(series: Series[], newest: Series[], end: number): Series[] {
   const byLabels = new Map<string, Series>();
   const past = series.map((s) => ({ ...s, values: s.values.filter(([seconds]) => seconds * 1e3 < end) }));
-  for (const { metric, values } of [...past, ...newest]) {
-    const key = JSON.stringify(Object.entries(metric).sort());
-    if (values.length) byLabels.set(key, { metric, values: [...(byLabels.get(key)?.values ?? []), ...values] });
+  for (const s of [...past, ...newest]) {
+    const key = keyOf(s);
+    if (s.values.length) byLabels.set(key, { ...s, values: [...(byLabels.get(key)?.values ?? []), ...s.values] });
   }
   return [...byLabels.values()];
 }

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import type { Labels, Series } from '../../api';
+import { keyOf, type Labels, type Series } from '../../api';
 import { levelOfLabels } from '../../level';
 import { emptyGroup } from '../../text';
 import { local, untilNow } from '../../time';
@@ -19,8 +19,6 @@ export function labelsOf(series: Series[], groups: string[] = []): string[] {
 
 // seriesName has the values in which a series differs from the others.
 export const seriesName = (m: Labels, names: string[]) => names.map((n) => m[n] || emptyGroup).join(', ') || 'all';
-
-export const keyOf = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
 
 const colors = 8; // of series in the style sheet
 

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import type { Series } from '../../api';
+import { keyOf, type Series } from '../../api';
 import { Icon } from '../../icons/icon';
 import { addMatcher, addStage, logPart, quote, selectorOf } from '../../logql';
 import { Name } from '../../parts';
@@ -12,7 +12,7 @@ import type { Asked } from '../asked';
 import { linesOfRow } from '../table/rowlines';
 import type { Shown } from '../shown';
 import type { Field } from '../fields/catalogue';
-import { Chart, colorOf, keyOf, labelsOf, maxLines, seriesName } from './chart';
+import { Chart, colorOf, labelsOf, maxLines, seriesName } from './chart';
 import { change } from './compare';
 import { csvCell } from '../lines/csv.mjs';
 import { save } from '../lines/download';

@@ -11,10 +11,10 @@ export const counted = (log: string, names: string[], times: Times) =>
   `sum by (${names.join(', ')}) (count_over_time(${log} ${withoutErrors} ${whole(times)}))`;
 
 interface Answer {
-  data: { result: { metric: Labels; value: [number, string] }[] };
+  data: { resultType: string; result: { metric: Labels; value: [number, string] }[] };
 }
 
-const instant = (query: string, { end }: Times, signal?: AbortSignal, tags = 'Source=ui') =>
+export const instant = (query: string, { end }: Times, signal?: AbortSignal, tags = 'Source=ui') =>
   json<Answer>('/loki/api/v1/query', { query, time: ns(end) }, signal, tags);
 
 // loadNumber evaluates a query of one series at the end of the range. It returns NaN if there is no series.
