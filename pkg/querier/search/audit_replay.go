@@ -186,24 +186,34 @@ func firstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
 	return chain(chain(expr, "unless")[0], "and")[0]
 }
 
+// comparedValue returns what the first condition of a rule compares with its threshold.
+func comparedValue(expr syntax.SampleExpr) syntax.SampleExpr {
+	value, _, _ := comparisonOf(firstCondition(expr))
+	return value
+}
+
 // run adds how near the rule came to its threshold, and when it would have fired.
 func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 	day := r.period(replayedTime)
 	isAlert := r.rule.Group.Rules[0].Record == ""
 	head := firstCondition(expr)
 	whole := r.withoutGaps(expr)
-	mayHold := true
-	if value, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(expr) {
+	// Like the ruler, this skips the lines on which an alert fails.
+	extremeOf := func(op string, part func(syntax.SampleExpr) syntax.SampleExpr) (*engine.Point, error) {
+		best, err := whole.extreme(op, part(expr))
+		if isAlert && errors.Is(err, engine.ErrPipeline) {
+			failure = cmp.Or(failure, err)
+			return whole.extreme(op, part(rules.SkippingErrors(r.text).(syntax.SampleExpr)))
+		}
+		return best, err
+	}
+	mayHold, hasHeld := true, false
+	if _, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(expr) {
 		word, aggregate := "highest", syntax.OpMax
 		if op[0] == '<' || op == "==" {
 			word, aggregate = "lowest", syntax.OpMin
 		}
-		best, err := whole.extreme(aggregate, value)
-		if isAlert && errors.Is(err, engine.ErrPipeline) {
-			failure = err
-			value, _, _ = comparisonOf(firstCondition(rules.SkippingErrors(r.text).(syntax.SampleExpr)))
-			best, err = whole.extreme(aggregate, value)
-		}
+		best, err := extremeOf(aggregate, comparedValue)
 		if err != nil {
 			return false, err
 		}
@@ -214,7 +224,8 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 			r.fact("It had no value in %s. %s", day, condition)
 		}
 		// Without other conditions, a rule that stays clear of its threshold has no series. NaN passes only !=.
-		mayHold = head != expr || op == "!=" || hasValues && (op == "==" || holdsFor(best.V, op, limit))
+		hasHeld = head == expr && hasValues && holdsFor(best.V, op, limit)
+		mayHold = hasHeld || head != expr || op == "!=" || hasValues && op == "=="
 	}
 
 	var fired []rules.FiredAlert
@@ -227,10 +238,11 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 		fired, err = rules.Replay(r.user, r.rule.Group, r.rule.Options, start, end, r.step, r.query)
 		r.err = cmp.Or(r.err, r.user.Err())
 		err = cmp.Or(r.results[r.text].failure, err)
-		if whole != r && len(fired) == 0 {
-			most, err := whole.extreme(syntax.OpCount, expr)
-			whole.hasSamples, failure = most != nil, cmp.Or(failure, err)
+		if whole != r && len(fired) == 0 && !hasHeld {
+			most, err := extremeOf(syntax.OpCount, func(all syntax.SampleExpr) syntax.SampleExpr { return all })
+			hasHeld, failure = most != nil, cmp.Or(failure, err)
 		}
+		r.hasSamples = r.hasSamples || hasHeld && whole != r
 	case !syntax.IsScalar(expr):
 		err = whole.countSeries(expr)
 	}

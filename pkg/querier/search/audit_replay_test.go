@@ -253,6 +253,17 @@ func TestLinesBetweenTheWindowsOfAReplay(t *testing.T) {
 	require.Regexp(t, "highest value in the last day was 1,", got.Facts)
 	require.Contains(t, got.Summary, "Its condition held")
 	require.Contains(t, audit(`sum`+shop+`|= "panic" [5m])) > 1`).Summary, "would not have fired")
+
+	s.addAt(s.interval.End-s.interval.End%int64(time.Hour)-int64(150*time.Minute), "shop", `{"a":2}`)
+	const parsed = `sum by (a) ` + shop + `!= ":1" | json [5m]))`
+	for _, condition := range []string{` > 0`, ` == 1`, ` > 0 and on () vector(1)`, ``} {
+		got = audit(parsed + condition)
+		require.Regexp(t, "It failed in the last day", got.Warnings, condition)
+		require.Contains(t, got.Summary, "Its condition held", condition)
+	}
+	for _, condition := range []string{` > 1`, ` == 2`, ` > 1 and on () vector(1)`} {
+		require.Contains(t, audit(parsed+condition).Summary, "would not have fired", condition)
+	}
 }
 
 func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
