@@ -46,6 +46,8 @@ type replay struct {
 	results map[string]replayed
 	// hasSamples is set if the rule has had a result at some step.
 	hasSamples bool
+	// skipped is the failure of the lines that were left out of a value.
+	skipped error
 }
 
 type replayed struct {
@@ -95,10 +97,10 @@ func shortestWindow(expr syntax.SampleExpr) time.Duration {
 	return window
 }
 
-// withoutGaps returns a replay whose windows cover the day. The ruler's windows lie elsewhere in each interval, so it
-// may meet the lines between those of r.
-func (r *replay) withoutGaps(expr syntax.SampleExpr) *replay {
-	if step := max(shortestWindow(expr), leastWindowStep); step < r.step && !syntax.IsScalar(expr) {
+// finer returns a replay with shorter steps, whose windows cover the day, or else r. The ruler's windows lie elsewhere
+// in each interval, so it may meet what those of r divide or leave out.
+func (r *replay) finer(expr syntax.SampleExpr) *replay {
+	if step := min(auditStep, max(shortestWindow(expr), leastWindowStep)); step < r.step && !syntax.IsScalar(expr) {
 		return r.newReplay(r.rule, expr, step)
 	}
 	return r
@@ -182,6 +184,20 @@ func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, f
 	return best, failure
 }
 
+// extremeOf is extreme for a part of the rule. Like the ruler, it skips the lines on which an alert fails.
+func (r *replay) extremeOf(
+	op string, part func(syntax.SampleExpr) syntax.SampleExpr, expr syntax.SampleExpr,
+) (best *engine.Point, failure error) {
+	best, failure = r.extreme(op, part(expr))
+	if !r.isAlert() || !errors.Is(failure, engine.ErrPipeline) {
+		return best, failure
+	}
+	r.skipped = failure
+	return r.extreme(op, part(rules.SkippingErrors(r.text).(syntax.SampleExpr)))
+}
+
+func (r *replay) isAlert() bool { return r.rule.Group.Rules[0].Record == "" }
+
 func firstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
 	return chain(chain(expr, "unless")[0], "and")[0]
 }
@@ -195,25 +211,15 @@ func comparedValue(expr syntax.SampleExpr) syntax.SampleExpr {
 // run adds how near the rule came to its threshold, and when it would have fired.
 func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 	day := r.period(replayedTime)
-	isAlert := r.rule.Group.Rules[0].Record == ""
 	head := firstCondition(expr)
-	whole := r.withoutGaps(expr)
-	// Like the ruler, this skips the lines on which an alert fails.
-	extremeOf := func(op string, part func(syntax.SampleExpr) syntax.SampleExpr) (*engine.Point, error) {
-		best, err := whole.extreme(op, part(expr))
-		if isAlert && errors.Is(err, engine.ErrPipeline) {
-			failure = cmp.Or(failure, err)
-			return whole.extreme(op, part(rules.SkippingErrors(r.text).(syntax.SampleExpr)))
-		}
-		return best, err
-	}
-	mayHold, hasHeld := true, false
+	fine := r.finer(expr)
+	mayHold := true
 	if _, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(expr) {
 		word, aggregate := "highest", syntax.OpMax
 		if op[0] == '<' || op == "==" {
 			word, aggregate = "lowest", syntax.OpMin
 		}
-		best, err := extremeOf(aggregate, comparedValue)
+		best, err := fine.extremeOf(aggregate, comparedValue, expr)
 		if err != nil {
 			return false, err
 		}
@@ -224,33 +230,30 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 			r.fact("It had no value in %s. %s", day, condition)
 		}
 		// Without other conditions, a rule that stays clear of its threshold has no series. NaN passes only !=.
-		hasHeld = head == expr && hasValues && holdsFor(best.V, op, limit)
-		mayHold = hasHeld || head != expr || op == "!=" || hasValues && op == "=="
+		mayHold = head != expr || op == "!=" || hasValues && (op == "==" || holdsFor(best.V, op, limit))
 	}
 
-	var fired []rules.FiredAlert
-	var err error
-	switch {
-	case !mayHold:
-	case isAlert:
-		offset := r.rule.Options.OffsetOf(&r.rule.Group)
-		start, end := r.start.Add(offset), r.end.Add(offset)
-		fired, err = rules.Replay(r.user, r.rule.Group, r.rule.Options, start, end, r.step, r.query)
-		r.err = cmp.Or(r.err, r.user.Err())
-		err = cmp.Or(r.results[r.text].failure, err)
-		if whole != r && len(fired) == 0 && !hasHeld {
-			most, err := extremeOf(syntax.OpCount, func(all syntax.SampleExpr) syntax.SampleExpr { return all })
-			hasHeld, failure = most != nil, cmp.Or(failure, err)
+	if mayHold && !syntax.IsScalar(expr) && (fine != r || !r.isAlert()) {
+		failure = fine.countSeries(expr)
+	}
+	if r.isAlert() {
+		var fired []rules.FiredAlert
+		var err error
+		if hasOwnSteps := r.step%fine.step != 0 || r.step >= longStep; mayHold || hasOwnSteps {
+			offset := r.rule.Options.OffsetOf(&r.rule.Group)
+			start, end := r.start.Add(offset), r.end.Add(offset)
+			fired, err = rules.Replay(r.user, r.rule.Group, r.rule.Options, start, end, r.step, r.query)
+			r.err = cmp.Or(r.err, r.user.Err())
+			err = cmp.Or(r.results[r.text].failure, err)
 		}
-		r.hasSamples = r.hasSamples || hasHeld && whole != r
-	case !syntax.IsScalar(expr):
-		err = whole.countSeries(expr)
+		if r.err == nil && (err == nil || r.hasSamples || fine.hasSamples || errors.Is(err, engine.ErrPipeline)) {
+			hasGaps := fine != r && shortestWindow(expr) < r.step
+			heldUnseen := fine.hasSamples && !r.hasSamples
+			r.report(fired, heldUnseen || hasGaps && r.hasSamples)
+		}
+		failure = cmp.Or(err, failure)
 	}
-	r.hasSamples = r.hasSamples || whole.hasSamples
-	if isAlert && r.err == nil && (err == nil || r.hasSamples || errors.Is(err, engine.ErrPipeline)) {
-		r.report(fired, whole != r)
-	}
-	return r.hasSamples || hasValues && head == expr, cmp.Or(failure, err)
+	return r.hasSamples || fine.hasSamples || hasValues && head == expr, cmp.Or(fine.skipped, failure)
 }
 
 // query is the rules.QueryFunc of the replay.
@@ -279,15 +282,16 @@ func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.
 	return slices.Clone(result.samples[at.UnixMilli()]), result.failure
 }
 
-// report says how often the rule would have fired.
-func (r *replay) report(fired []rules.FiredAlert, hasGaps bool) {
+// report says how often the rule would have fired. mayHaveMissed is set if a condition that held was not followed
+// closely enough.
+func (r *replay) report(fired []rules.FiredAlert, mayHaveMissed bool) {
 	day := r.period(replayedTime)
 	if time.Duration(r.rule.Group.Rules[0].For) > r.end.Sub(r.start) {
 		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
 		return
 	}
-	isCoarse := hasGaps || r.step > r.rule.Options.IntervalOf(&r.rule.Group) || r.step >= replayedTime
-	if len(fired) == 0 && r.hasSamples && isCoarse {
+	isCoarse := r.step > r.rule.Options.IntervalOf(&r.rule.Group) || r.step >= replayedTime
+	if len(fired) == 0 && (mayHaveMissed || r.hasSamples && isCoarse) {
 		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", day)
 		return
 	}
@@ -306,15 +310,20 @@ func (r *replay) report(fired []rules.FiredAlert, hasGaps bool) {
 	}
 }
 
-// countSeries adds the most series that a recording rule has had, and evaluates it at that time.
+// countSeries evaluates the rule when it had the most series. For a recording rule it adds their number.
 func (r *replay) countSeries(expr syntax.SampleExpr) (failure error) {
 	day := r.period(replayedTime)
-	most, failure := r.extreme(syntax.OpCount, expr)
-	if r.hasSamples = most != nil; r.hasSamples {
+	most, failure := r.extremeOf(syntax.OpCount, func(all syntax.SampleExpr) syntax.SampleExpr { return all }, expr)
+	r.hasSamples = most != nil
+	switch {
+	case r.isAlert():
+	case r.hasSamples:
 		r.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), day, r.when(most.T*1e6))
-		_, failure = r.evaluate(r.text, expr, most.T*1e6)
-	} else if failure == nil {
+	case failure == nil:
 		r.fact("Its result was empty throughout %s.", day)
+	}
+	if r.hasSamples {
+		_, failure = r.evaluate(r.text, expr, most.T*1e6)
 	}
 	return failure
 }

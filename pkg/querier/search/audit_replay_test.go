@@ -266,6 +266,42 @@ func TestLinesBetweenTheWindowsOfAReplay(t *testing.T) {
 	}
 }
 
+func TestIncidentsBetweenLongSteps(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 10
+	s := newLimitedStore(t, inBucket, lim)
+	hour := s.interval.End - s.interval.End%int64(time.Hour) - int64(5*time.Hour)
+	for i := range 60 { // The burst lies across a full hour.
+		s.addAt(hour+int64(time.Duration(4*i-119)*time.Second), "shop", `{"a":"error"}`)
+		s.addAt(hour+int64(70*time.Minute), "auth", fmt.Sprint("peer=", i))
+	}
+	s.addAt(hour+int64(80*time.Minute), "shop", "panic: boom")
+	audit := func(expr string, interval, wait time.Duration) Audit {
+		rule := alertOn(expr)
+		rule.Group.Interval, rule.Group.Rules[0].For = rules.Duration(interval), rules.Duration(wait)
+		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+		require.NoError(t, err)
+		require.Empty(t, got.Unchecked)
+		return got
+	}
+	const shop = `sum(count_over_time({service_name="shop"} `
+
+	got := audit(shop+`[1h])) > 40`, time.Hour, 0)
+	require.Regexp(t, "highest value in the last day was 60,", got.Facts)
+	require.Contains(t, got.Summary, "Its condition held")
+	require.Contains(t, audit(shop+`[1h])) > 60`, time.Hour, 0).Summary, "would not have fired")
+	require.Contains(t, audit(shop+`[1h])) > 40`, 10*time.Minute, 2*time.Hour).Summary, "would not have fired")
+	require.Contains(t, audit(shop+`[5m])) > 40`, 6*time.Minute, 0).Summary, "would not have fired")
+	require.Contains(t, audit(shop+`[5m])) > 40`, 7*time.Minute, 0).Summary, "fired once", "between two fine steps")
+
+	got = audit(shop+`[5m])) > 9 and `+shop+`| json | a!="b" [5m])) > 9`, time.Hour, 0)
+	require.Contains(t, got.Summary, "fired once")
+	require.Regexp(t, "It failed in the last day", got.Warnings)
+
+	got = audit(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [5m])) > 0`, time.Hour, 0)
+	require.Regexp(t, "number of series", got.Warnings)
+}
+
 func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
 	s := newStore(t, inBucket)
 	rule := alertOn(`(sum(count_over_time({service_name="shop"} [10s])) or vector(0)) > 1000`)
