@@ -112,24 +112,30 @@ var (
 	nameOrWord     = regexp.MustCompile(`[\pL\w-]+`)
 )
 
-// quotedWords has the words in the values of an expression's selectors, and those in its other strings.
+// quotedWords has the set of words in the values of an expression's selectors, and that in its other strings.
 type quotedWords [2][]string
 
 func quotedWordsOf(expr string) (words quotedWords) {
 	selectors := strings.Join(streamSelector.FindAllString(expr, -1), "")
 	for i, part := range []string{selectors, streamSelector.ReplaceAllString(expr, "")} {
 		words[i] = nameOrWord.FindAllString(strings.Join(quotedText.FindAllString(part, -1), ""), -1)
+		slices.Sort(words[i])
+		words[i] = slices.Compact(words[i])
 	}
 	return words
 }
 
-// closeness ranks two namesakes by whether the other still has all words of the former's selectors, and all of its
-// filters, and then by position. Some of the words prove nothing, because namesakes share many.
+// closeness ranks two namesakes by whether one has all words of the other's selectors, and all of its filters, and
+// then by position. Some of the words prove nothing, because namesakes share many.
 func closeness(former, other ruleID, words map[string]quotedWords) (rank int) {
 	others := words[other.Expr]
-	for i, part := range words[former.Expr] {
-		isLost := func(word string) bool { return !slices.Contains(others[i], word) }
-		if slices.Equal(part, others[i]) || !slices.ContainsFunc(part, isLost) {
+	for i, fewer := range words[former.Expr] {
+		more := others[i]
+		if 0 < len(more) && len(more) < len(fewer) {
+			fewer, more = more, fewer
+		}
+		isLost := func(word string) bool { return !slices.Contains(more, word) }
+		if slices.Equal(fewer, more) || !slices.ContainsFunc(fewer, isLost) {
 			rank += 2
 		}
 	}

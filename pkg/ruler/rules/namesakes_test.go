@@ -191,6 +191,11 @@ func TestSharedFilterMakesNoSuccessor(t *testing.T) {
 	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
 	w.edit(group(`{app="shop", env="prod"} |= "failed"`, `{app="mail", env="prod"} |= "error"`), epoch)
 	require.Equal(t, "firing", w.e.Status("").Rules[0].State, "nor a shared filter with a part of the selector")
+
+	w = watch(t, group(`{app="shop", env="prod"} |= "error"`), 0)
+	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+	w.edit(group(`{app="shop"} |= "error"`, `{app="shop", env="prod"} |= "error" |= "db"`), epoch)
+	require.Equal(t, "firing", w.e.Status("").Rules[0].State, "to lose words is as small an edit as to gain some")
 }
 
 func TestRuleAtTheSamePositionIsOfferedTheAlertAmongMany(t *testing.T) {
