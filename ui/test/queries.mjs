@@ -72,10 +72,22 @@ test('a preview ends with the values at the end of its range', () => {
   assert.deepEqual(fired, [[], [], [[30e3, 30e3]]]);
 });
 
+test('the end of a range is no whole step', () => {
+  const fired = (wait, ...seconds) =>
+    firings(
+      seconds.map((at) => [at, '9']),
+      { op: '>', limit: 5 },
+      { step: 60e3, end: 80e3, wait, keep: 0 },
+    );
+  assert.deepEqual(fired(60e3, 60, 80), []);
+  assert.deepEqual(fired(20e3, 60, 80), [[80e3, 80e3]]);
+  assert.deepEqual(fired(0, 0, 60, 80), [[0, 80e3]], 'it meets the alerts that begin at the end');
+});
+
 test('an alert would have fired when the ruler says so', () => {
   const minutes = (values, rule, example) => {
     const [wait, keep] = [example.for, example.keep_firing_for ?? '0s'].map(durationMs);
-    const schedule = { step: 60e3, end: example.holds.length * 60e3 - 30e3, wait, keep };
+    const schedule = { step: 60e3, end: (example.holds.length - 1) * 60e3, wait, keep };
     return firings(values, rule, schedule).map((times) => times.map((ms) => ms / 60e3).join('-'));
   };
   const examples = JSON.parse(readFileSync(new URL('../../pkg/ruler/rules/testdata/firings.json', import.meta.url)));

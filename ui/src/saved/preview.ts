@@ -27,15 +27,16 @@ export const draft = (form: Form, more = {}, signal?: AbortSignal) =>
 
 // valuesUntilEnd adds the value at the end of the range, since the ruler may have run after the last whole step.
 async function valuesUntilEnd(rule: Meaning, query: string, times: Times & { step: number }, signal: AbortSignal) {
+  const { end, step } = times;
+  const steps = loadValues(rule, query, times, signal);
   // The age of a silent group needs no second query over its long window.
-  const isNeeded = times.end % times.step > 0 && rule.form.when !== 'silent';
-  const [{ series }, newest] = await Promise.all([
-    loadValues(rule, query, times, signal),
-    isNeeded ? instant(query, times, signal) : undefined,
-  ]);
-  if (newest?.data.resultType !== 'vector') return series;
-  const last = newest.data.result.map(({ metric, value }): Series => ({ metric, values: [value] }));
-  return endingWith(series, last, times.end);
+  if (end % step === 0 || rule.form.when === 'silent') return (await steps).series;
+  // The ruler may wait for late lines, without which the newest count is low.
+  const mayLookLow = rule.op?.[0] === '<' && end - (end % step) + step > Date.now();
+  const [{ series }, newest] = await Promise.all([steps, mayLookLow ? undefined : instant(query, times, signal)]);
+  if (newest && newest.data.resultType !== 'vector') return series;
+  const last = newest?.data.result.map(({ metric, value }): Series => ({ metric, values: [value] }));
+  return endingWith(series, last ?? [], end);
 }
 
 // usePreview runs the query of a rule, and again after a pause in typing. expr is that of the rule that is edited.

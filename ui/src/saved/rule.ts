@@ -107,19 +107,16 @@ export function endingWith(series: Series[], newest: Series[], end: number): Ser
 // form does not ask the store, so that it follows each key. pkg/ruler/rules/testdata/firings.json ties it to the ruler.
 export function firings(values: [number, string][], rule: Meaning, { step, end, wait, keep }: Schedule) {
   const whole = (ms: number) => Math.ceil(ms / step) * step;
-  const complete = end - (end % step);
-  const runs: [from: number, to: number][] = [];
+  const runs: { since: number; from?: number; to: number }[] = [];
   for (const [seconds, text] of values) {
-    const at = seconds * 1e3;
     if (!holds(Number(text), rule)) continue;
-    const before = runs.at(-1);
-    if (!before || at > before[1]) runs.push([at + whole(wait), 0]);
+    const at = Math.min(seconds * 1e3, end);
+    if (!runs.length || at > runs.at(-1)!.to) runs.push({ since: at, to: at });
     const run = runs.at(-1)!;
-    run[1] = at + step + (at >= run[0] ? whole(keep) : 0);
+    if (at - run.since >= wait) run.from ??= at;
+    run.to = at + step + (run.from === undefined ? 0 : whole(keep));
   }
-  return runs
-    .filter(([from, to]) => from < to)
-    .map(([from, to]): [number, number] => (from > complete ? [end, end] : [from, Math.min(to, complete)]));
+  return runs.flatMap(({ from, to }): [number, number][] => (from === undefined ? [] : [[from, Math.min(to, end)]]));
 }
 
 // lowThreshold proposes half of the median of the values above zero.
