@@ -157,21 +157,20 @@ func (a *auditor) when(at int64) string {
 	return fmt.Sprintf("%s (%s ago)", time.Unix(0, at).UTC().Format("2006-01-02 15:04 UTC"), roughly(a.interval.End-at))
 }
 
-// sees reports whether max_query_lookback shows a time before now. The limit has its own clock, hence the margin.
-func (a *auditor) sees(length time.Duration) bool {
-	return a.interval.End-a.interval.Start >= int64(length-time.Minute)
+// seesWeek reports whether max_query_lookback shows all of auditedTime. The limit has its own clock, hence the margin.
+func (a *auditor) seesWeek() bool {
+	return a.interval.End-a.interval.Start >= int64(auditedTime-time.Minute)
 }
 
-// period names auditedTime or replayedTime, or the part of it that is visible.
-func (a *auditor) period(length time.Duration) string {
-	switch {
-	case !a.sees(length):
-		return "the last " + roughly(a.interval.End-a.interval.Start) + " (max_query_lookback)"
-	case length == replayedTime:
-		return "the last day"
+// period names auditedTime, or the part of it that is visible.
+func (a *auditor) period() string {
+	if !a.seesWeek() {
+		return visiblePeriod(a.interval.End - a.interval.Start)
 	}
 	return "the last week"
 }
+
+func visiblePeriod(nanos int64) string { return "the last " + roughly(nanos) + " (max_query_lookback)" }
 
 func roughly(nanos int64) string {
 	length := time.Duration(max(0, nanos))
@@ -219,11 +218,11 @@ func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bo
 	}
 	var last int64
 	if len(streams) == 0 {
-		a.fact("%s selects no stream in %s.", selector, a.period(auditedTime))
+		a.fact("%s selects no stream in %s.", selector, a.period())
 	} else {
 		a.fact("%s selects %s.", selector, describeStreams(streams))
 		if last = a.lastLine(r.Query); last == 0 {
-			a.fact("There is no line%s in %s.", describeFilters(r.Query), a.period(auditedTime))
+			a.fact("There is no line%s in %s.", describeFilters(r.Query), a.period())
 		} else {
 			a.fact("The last line%s is from %s.", describeFilters(r.Query), a.when(last))
 		}

@@ -181,7 +181,7 @@ func (a *auditor) checkNeed(reaching *syntax.LogQuery, n need) (isMet bool, warn
 		return warning == "", warning
 	}
 
-	week := a.period(auditedTime)
+	week := a.period()
 	sample := a.newest(reaching, sampleLines)
 	if cure := a.noNumber(reaching, n); cure != "" {
 		return false, fmt.Sprintf("In %s, %s never has a number that the rule can read. %s", week, n.name, cure)

@@ -42,6 +42,8 @@ type replay struct {
 	text       string
 	start, end time.Time
 	step       time.Duration
+	// day names the time that is replayed.
+	day string
 	// results has the result of each query at all steps.
 	results map[string]replayed
 	// hasSamples is set if the rule has had a result at some step.
@@ -64,7 +66,8 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 	longestStep := shortestWindow(expr) // Longer steps would pass over the very incident that is too large.
 	facts, earlier := len(a.out.Facts), a.err
 	user := a.user
-	for step := interval * (leastStep/interval + 1); ; step = min(5*step, longestStep) {
+	step := interval * (leastStep/interval + 1)
+	for ; ; step = min(5*step, longestStep) {
 		if step != interval {
 			a.fact("A day has too many samples, so the rule was replayed every %s instead of every %s.", step, interval)
 		}
@@ -84,6 +87,9 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 	if errors.Is(a.err, errTooManyPoints) {
 		a.out.Summary = "Its condition held for too many series to replay them."
 		a.err = nil
+		if failure == nil { // So many series may well exceed their limit.
+			failure = a.newReplay(rule, expr, step).countSeries(expr)
+		}
 		return true, failure
 	}
 	return hasValues, failure
@@ -109,10 +115,14 @@ func (r *replay) finer(expr syntax.SampleExpr) *replay {
 func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.Duration) *replay {
 	// A window that max_query_lookback hides in part would see too few lines, and so would a step in the future.
 	earliest := a.interval.End - int64(replayedTime)
-	if !a.sees(auditedTime) {
+	if !a.seesWeek() {
 		for _, r := range rangesIn(expr) {
 			earliest = max(earliest, a.interval.Start+int64(r.Range+r.Offset))
 		}
+	}
+	day := "the last day"
+	if length := a.interval.End - earliest; length < int64(replayedTime-time.Minute) {
+		day = visiblePeriod(max(length, int64(step)))
 	}
 	latest := a.interval.End - int64(rule.Options.OffsetOf(&rule.Group))
 	end := time.Unix(0, latest-latest%int64(step)).UTC()
@@ -127,6 +137,7 @@ func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.
 		start:   end.Add(-max(0, end.Sub(time.Unix(0, earliest))).Truncate(step)),
 		end:     end,
 		step:    step,
+		day:     day,
 		results: map[string]replayed{},
 	}
 }
@@ -210,7 +221,6 @@ func comparedValue(expr syntax.SampleExpr) syntax.SampleExpr {
 
 // run adds how near the rule came to its threshold, and when it would have fired.
 func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
-	day := r.period(replayedTime)
 	head := firstCondition(expr)
 	fine := r.finer(expr)
 	mayHold := true
@@ -225,9 +235,9 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 		}
 		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
 		if hasValues = best != nil; hasValues {
-			r.fact("The %s value in %s was %.6g, at %s. %s", word, day, best.V, r.when(best.T*1e6), condition)
+			r.fact("The %s value in %s was %.6g, at %s. %s", word, r.day, best.V, r.when(best.T*1e6), condition)
 		} else {
-			r.fact("It had no value in %s. %s", day, condition)
+			r.fact("It had no value in %s. %s", r.day, condition)
 		}
 		// Without other conditions, a rule that stays clear of its threshold has no series. NaN passes only !=.
 		mayHold = head != expr || op == "!=" || hasValues && (op == "==" || holdsFor(best.V, op, limit))
@@ -285,23 +295,22 @@ func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.
 // report says how often the rule would have fired. mayHaveMissed is set if a condition that held was not followed
 // closely enough.
 func (r *replay) report(fired []rules.FiredAlert, mayHaveMissed bool) {
-	day := r.period(replayedTime)
 	if time.Duration(r.rule.Group.Rules[0].For) > r.end.Sub(r.start) {
-		r.out.Summary = fmt.Sprintf("Its for is longer than %s, so the replay cannot tell whether it would fire.", day)
+		r.out.Summary = "Its for is longer than " + r.day + ", so the replay cannot tell whether it would fire."
 		return
 	}
 	isCoarse := r.step > r.rule.Options.IntervalOf(&r.rule.Group) || r.step >= replayedTime
 	if len(fired) == 0 && (mayHaveMissed || r.hasSamples && isCoarse) {
-		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", day)
+		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", r.day)
 		return
 	}
 	if len(fired) == 0 {
-		r.out.Summary = fmt.Sprintf("It would not have fired in %s.", day)
+		r.out.Summary = fmt.Sprintf("It would not have fired in %s.", r.day)
 		return
 	}
-	times := "once in " + day + ","
+	times := "once in " + r.day + ","
 	if len(fired) > 1 {
-		times = english.Plural(len(fired), "time") + " in " + day + ", last"
+		times = english.Plural(len(fired), "time") + " in " + r.day + ", last"
 	}
 	r.out.Summary = fmt.Sprintf("It would have fired %s at %s.", times, r.when(fired[len(fired)-1].From.UnixNano()))
 	r.out.Firings = fired[max(0, len(fired)-maxFirings):]
@@ -312,15 +321,14 @@ func (r *replay) report(fired []rules.FiredAlert, mayHaveMissed bool) {
 
 // countSeries evaluates the rule when it had the most series. For a recording rule it adds their number.
 func (r *replay) countSeries(expr syntax.SampleExpr) (failure error) {
-	day := r.period(replayedTime)
 	most, failure := r.extremeOf(syntax.OpCount, func(all syntax.SampleExpr) syntax.SampleExpr { return all }, expr)
 	r.hasSamples = most != nil
 	switch {
 	case r.isAlert():
 	case r.hasSamples:
-		r.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), day, r.when(most.T*1e6))
+		r.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), r.day, r.when(most.T*1e6))
 	case failure == nil:
-		r.fact("Its result was empty throughout %s.", day)
+		r.fact("Its result was empty throughout %s.", r.day)
 	}
 	if r.hasSamples {
 		_, failure = r.evaluate(r.text, expr, most.T*1e6)

@@ -302,6 +302,24 @@ func TestIncidentsBetweenLongSteps(t *testing.T) {
 	require.Regexp(t, "number of series", got.Warnings)
 }
 
+func TestSeriesLimitIsCheckedIfAReplayIsTooLarge(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 10
+	s := newLimitedStore(t, inBucket, lim)
+	for minute := range 180 {
+		for peer := range 100 {
+			s.addAt(s.interval.End-int64(time.Duration(300-minute)*time.Minute), "auth", fmt.Sprint("peer=", peer))
+		}
+	}
+	rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [1m])) > 0`)
+	rule.Group.Rules[0].Labels = map[string]string{"a": "{{ $value }}", "b": "{{ $value }}", "c": "{{ $value }}"}
+	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Contains(t, got.Summary, "too many series")
+	require.Regexp(t, "number of series", got.Warnings)
+	require.Empty(t, got.Unchecked)
+}
+
 func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
 	s := newStore(t, inBucket)
 	rule := alertOn(`(sum(count_over_time({service_name="shop"} [10s])) or vector(0)) > 1000`)

@@ -127,8 +127,8 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 	last := a.lastLine(lines)
 	if last == 0 {
 		// Less than a week may hide the last run of a job.
-		if cure, isNear := a.explainSelector(usual); isNear || a.sees(auditedTime) {
-			a.warn("%s matches no stream in %s. %s", selector, a.period(auditedTime), cure)
+		if cure, isNear := a.explainSelector(usual); isNear || a.seesWeek() {
+			a.warn("%s matches no stream in %s. %s", selector, a.period(), cure)
 		}
 		return false
 	}
@@ -206,7 +206,7 @@ func (a *auditor) warnOfLabel(usual []*labels.Matcher, m *labels.Matcher) bool {
 		isLongForm := strings.HasPrefix(value, m.Value) && troubleValue.MatchString(value) // As warning is of warn.
 		isNear := isTypo(m.Value, value) || isLongForm || slices.Contains(strings.Split(value, "-"), m.Value)
 		if isNear && m.Type == labels.MatchEqual && !slices.Contains(values, m.Value) {
-			a.warn("%s matches no stream in %s. Did you mean %s=%q?", selector, a.period(auditedTime), m.Name, value)
+			a.warn("%s matches no stream in %s. Did you mean %s=%q?", selector, a.period(), m.Name, value)
 			return true
 		}
 	}
@@ -221,7 +221,7 @@ func (a *auditor) warnOfLabel(usual []*labels.Matcher, m *labels.Matcher) bool {
 		last := a.lastLine(labelled(m.Name))
 		if last == 0 && (isTypo(m.Name, name) || slices.ContainsFunc(valuesOf(name), m.Matches)) {
 			a.warn("%s matches no stream in %s. There is no label %s. Did you mean %s?",
-				selector, a.period(auditedTime), m.Name, name)
+				selector, a.period(), m.Name, name)
 			return true
 		}
 		// A new name begins where the old one ends, give or take a rollout.

@@ -192,6 +192,12 @@ func TestAuditWithShortLookback(t *testing.T) {
 	got, err = AuditRule(s.ctx, store, alertOn(`sum(rate({service_name="shpo"} [5m])) > 0`), now)
 	require.NoError(t, err)
 	require.Regexp(t, `no stream in the last 12h.*"shop"`, got.Warnings)
+
+	for window, replayed := range map[string]string{"8h": "4h", "1d": "1m"} {
+		got, err = AuditRule(s.ctx, store, alertOn(`sum(rate({service_name="shop"} [`+window+`])) > 1e9`), now)
+		require.NoError(t, err)
+		require.Equal(t, "It would not have fired in the last "+replayed+" (max_query_lookback).", got.Summary)
+	}
 }
 
 func TestNeverFires(t *testing.T) {
