@@ -111,7 +111,10 @@ func AuditRule(ctx context.Context, s AuditStore, rule AuditedRule, now time.Tim
 	}
 	hasValues, err := a.replayDay(rule, expr)
 	if failure == nil && err != nil {
+		unchecked := a.err // The failure stays true if a later query could not be run.
+		a.err = nil
 		a.warnOfFailure(expr, err)
+		a.err = cmp.Or(unchecked, a.err)
 	}
 	a.checkComparisons(expr)
 	// Two sides do match if the lines lack the labels in which the sides differ.

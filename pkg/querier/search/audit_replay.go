@@ -73,7 +73,9 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 		}
 		ctx, release := membudget.Apart(user) // The results of a failed attempt must leave room for the next.
 		a.user = ctx
-		hasValues, failure = a.newReplay(rule, expr, step).run(expr)
+		var err error
+		hasValues, err = a.newReplay(rule, expr, step).run(expr)
+		failure = cmp.Or(failure, err)
 		a.user = user
 		release()
 		isTooLarge := errors.Is(a.err, engine.ErrMaxMemory) || errors.Is(a.err, membudget.ErrFull) ||

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -14,6 +15,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/internal/testshort"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -318,6 +320,32 @@ func TestSeriesLimitIsCheckedIfAReplayIsTooLarge(t *testing.T) {
 	require.Contains(t, got.Summary, "too many series")
 	require.Regexp(t, "number of series", got.Warnings)
 	require.Empty(t, got.Unchecked)
+}
+
+// fullAfterFailure has no memory for the metric queries that follow a failed one.
+type fullAfterFailure struct {
+	AuditStore
+	hasFailed bool
+}
+
+func (s *fullAfterFailure) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
+	if _, isMetric := req.(engine.MetricRequest); isMetric && s.hasFailed {
+		return engine.Result{}, engine.ErrMaxMemory
+	}
+	res, err := s.AuditStore.Query(ctx, req)
+	s.hasFailed = s.hasFailed || err != nil
+	return res, err
+}
+
+func TestFailureIsReportedIfTheRestOfAReplayCannotRun(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.addAt(s.interval.End-int64(5*time.Hour), "shop", "panic: boom")
+	s.addAt(s.interval.End-int64(time.Minute), "shop", `{"a":1}`)
+	rule := alertOn(`sum by (a) (count_over_time({service_name="shop"} | json [1m])) > 0`)
+	got, err := AuditRule(s.ctx, &fullAfterFailure{AuditStore: s.querier}, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.NotEmpty(t, got.Unchecked)
+	require.Regexp(t, "It failed in the last day.*panic: boom", got.Warnings)
 }
 
 func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
