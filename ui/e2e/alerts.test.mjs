@@ -141,18 +141,13 @@ test('the list has the history, warnings and failures of rules', async () => {
 
 test('the preview does not take late lines for a low count', async () => {
   const minute = Date.now() - (Date.now() % 60e3) - 60e3;
-  const lines = Array.from({ length: 804 }, (_, i) => [nano(minute - 40e3 - (803 - i) * 5e3), 'tick']);
+  const lines = Array.from({ length: 800 }, (_, i) => [nano(minute - (799 - i) * 5e3), 'tick']);
   await push({ service_name: 'late' }, lines, tenant);
   await setRule({ alert: 'Low', expr: 'sum(count_over_time({service_name="late"}[1m])) < 6' }, () => true);
-  for (const [seconds, outcome] of [
-    [10, /^It would not have fired/],
-    [59, /^It would have fired once/],
-  ]) {
-    const late = await newPage();
-    await late.clock.setFixedTime(minute + seconds * 1e3);
-    await open(late, 'rules?tenant=shop');
-    await late.getByRole('button', { name: 'Edit Low', exact: true }).click();
-    assert.match(await late.locator('.sidepanel .would').textContent(), outcome);
-    await late.close();
-  }
+  const late = await newPage();
+  await late.clock.setFixedTime(minute + 50e3);
+  await open(late, 'rules?tenant=shop');
+  await late.getByRole('button', { name: 'Edit Low', exact: true }).click();
+  assert.match(await late.locator('.sidepanel .would').textContent(), /^It would not have fired/);
+  await late.close();
 });

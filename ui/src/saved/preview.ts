@@ -25,21 +25,18 @@ export const hasWhere = (search?: Search | null) => search?.pipes?.steps.some(({
 export const draft = (form: Form, more = {}, signal?: AbortSignal) =>
   json<Meaning>(rulePath, { ...form, by: form.by && `${form.by},`, ...more }, signal);
 
-// lateness is how long the ruler may wait for late lines, without which the newest counts are low.
-const lateness = 60e3;
-
 // valuesUntilEnd adds the value at the end of the range, since the ruler may have run after the last whole step.
 async function valuesUntilEnd(rule: Meaning, query: string, times: Times & { step: number }, signal: AbortSignal) {
-  const end = rule.op?.[0] === '<' ? Math.min(times.end, Date.now() - lateness) : times.end;
+  const { end, step } = times;
+  const steps = loadValues(rule, query, times, signal);
   // The age of a silent group needs no second query over its long window.
-  const isNeeded = (end < times.end || end % times.step > 0) && rule.form.when !== 'silent';
-  const [{ series }, newest] = await Promise.all([
-    loadValues(rule, query, times, signal),
-    isNeeded ? instant(query, { ...times, end }, signal) : undefined,
-  ]);
-  if (newest?.data.resultType !== 'vector') return series;
-  const last = newest.data.result.map(({ metric, value }): Series => ({ metric, values: [value] }));
-  return endingWith(series, last, end);
+  if (end % step === 0 || rule.form.when === 'silent') return (await steps).series;
+  // The ruler may wait for late lines, without which the newest count is low.
+  const mayLookLow = rule.op?.[0] === '<' && end - (end % step) + step > Date.now();
+  const [{ series }, newest] = await Promise.all([steps, mayLookLow ? undefined : instant(query, times, signal)]);
+  if (newest && newest.data.resultType !== 'vector') return series;
+  const last = newest?.data.result.map(({ metric, value }): Series => ({ metric, values: [value] }));
+  return endingWith(series, last ?? [], end);
 }
 
 // usePreview runs the query of a rule, and again after a pause in typing. expr is that of the rule that is edited.
