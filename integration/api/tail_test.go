@@ -14,6 +14,7 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
 
 	"logstore/integration/harness"
 	"logstore/pkg/push/wire"
@@ -30,17 +31,23 @@ type tailFrameJSON struct {
 
 // TestTailUnderLoad opens a tail while several clients push, some of them thousands of lines at once. It checks that
 // every line is sent once: those from before, during and after the start of the tail.
-// It runs alone, because a tail drops lines if its reader falls behind.
 func TestTailUnderLoad(t *testing.T) {
+	t.Parallel()
 	p := startMultiTenant(t)
 	const writers, pushes, small, large = 4, 60, 20, 3000
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	client := &http.Client{Transport: harness.WithTenant("tail")}
+	// A tail drops lines if it holds over 8 MiB, about 28,000 of these, so the writers wait for the reader. A batch is
+	// freed only after its last line is sent, so the tail may hold twice the unread lines.
+	unread := semaphore.NewWeighted(writers * large)
 	push := func(writer, n int) {
 		size := small
 		if n%20 == 10 {
 			size = large
+		}
+		if unread.Acquire(ctx, int64(size)) != nil {
+			return
 		}
 		s := wire.PushStream{Labels: fmt.Sprintf(`{app="load", writer="%d"}`, writer)}
 		for i := range size {
@@ -89,7 +96,9 @@ func TestTailUnderLoad(t *testing.T) {
 		require.Empty(t, frame.Dropped)
 		for _, s := range frame.Streams {
 			for _, v := range s.Values {
-				seen[v[1]]++
+				if seen[v[1]]++; seen[v[1]] == 1 {
+					unread.Release(1)
+				}
 			}
 		}
 	}
