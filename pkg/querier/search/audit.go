@@ -369,7 +369,7 @@ func (a *auditor) warnOfFailure(expr syntax.SampleExpr, failure error) {
 	reason = truncate.Prefix(strings.TrimSuffix(redact.Places(reason), "."), 200)
 	cure := "Aggregate by fewer labels, or by those on which both sides match."
 	if errors.Is(failure, engine.ErrPipeline) {
-		cure = `An alerting rule skips such lines, but shows an error. ` +
+		cure = `A recording rule fails on such lines; an alerting rule skips them, but shows an error. ` +
 			`Add | __error__="" as the last stage, after any unwrap.`
 		syntax.Walk(expr, func(e syntax.Expr) {
 			if r, ok := e.(*syntax.RangeAggregation); ok {

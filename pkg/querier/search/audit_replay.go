@@ -265,7 +265,20 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 		}
 		failure = cmp.Or(err, failure)
 	}
-	return r.hasSamples || fine.hasSamples || hasValues && head == expr, cmp.Or(fine.skipped, failure)
+	if failure = cmp.Or(fine.skipped, failure); failure == nil {
+		failure = fine.earlierFailure(expr)
+	}
+	return r.hasSamples || fine.hasSamples || hasValues && head == expr, failure
+}
+
+// earlierFailure looks for a failure at the steps that r omits because their windows are partly hidden.
+func (r *replay) earlierFailure(expr syntax.SampleExpr) error {
+	earliest := time.Unix(0, max(r.interval.Start, r.interval.End-int64(replayedTime)))
+	omitted := *r
+	omitted.start = r.start.Add(-r.start.Sub(earliest).Truncate(r.step))
+	omitted.end = r.start.Add(-r.step)
+	_, failure := omitted.mostSeries(expr)
+	return cmp.Or(omitted.skipped, failure)
 }
 
 // query is the rules.QueryFunc of the replay.
@@ -321,9 +334,18 @@ func (r *replay) report(fired []rules.FiredAlert, mayHaveMissed bool) {
 	}
 }
 
-// countSeries evaluates the rule when it had the most series. For a recording rule it adds their number.
-func (r *replay) countSeries(expr syntax.SampleExpr) (failure error) {
-	most, failure := r.extremeOf(syntax.OpCount, func(all syntax.SampleExpr) syntax.SampleExpr { return all }, expr)
+// mostSeries returns when the rule had the most series, and evaluates it at that time.
+func (r *replay) mostSeries(expr syntax.SampleExpr) (most *engine.Point, failure error) {
+	most, failure = r.extremeOf(syntax.OpCount, func(all syntax.SampleExpr) syntax.SampleExpr { return all }, expr)
+	if most != nil {
+		_, failure = r.evaluate(r.text, expr, most.T*1e6)
+	}
+	return most, failure
+}
+
+// countSeries notes whether the rule had any series. For a recording rule it adds their highest number.
+func (r *replay) countSeries(expr syntax.SampleExpr) error {
+	most, failure := r.mostSeries(expr)
 	r.hasSamples = most != nil
 	switch {
 	case r.isAlert():
@@ -331,9 +353,6 @@ func (r *replay) countSeries(expr syntax.SampleExpr) (failure error) {
 		r.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), r.day, r.when(most.T*1e6))
 	case failure == nil:
 		r.fact("Its result was empty throughout %s.", r.day)
-	}
-	if r.hasSamples {
-		_, failure = r.evaluate(r.text, expr, most.T*1e6)
 	}
 	return failure
 }

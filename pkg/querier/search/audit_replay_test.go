@@ -348,6 +348,36 @@ func TestFailureIsReportedIfTheRestOfAReplayCannotRun(t *testing.T) {
 	require.Regexp(t, "It failed in the last day.*panic: boom", got.Warnings)
 }
 
+func TestFailuresAreFoundInPartlyHiddenWindows(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 10
+	s := newLimitedStore(t, inBucket, lim)
+	s.addAt(s.interval.End-int64(3*time.Hour), "shop", "panic: boom")
+	s.addAt(s.interval.End-int64(time.Minute), "shop", `{"peer":1}`)
+	for peer := range 20 {
+		s.addAt(s.interval.End-int64(3*time.Hour), "auth", fmt.Sprintf(`{"peer":%d}`, peer))
+	}
+	now := time.Unix(0, s.interval.End)
+	store := shortLookback{s.querier, now.Add(-12 * time.Hour).UnixNano()}
+	for service, failure := range map[string]string{"shop": "panic: boom", "auth": "number of series"} {
+		count := `sum by (peer) (count_over_time({service_name="` + service + `"} | json [5m] offset %s))`
+		got, err := AuditRule(s.ctx, store, alertOn(fmt.Sprintf(count+" unless "+count, "0s", "1d")), now)
+		require.NoError(t, err)
+		require.Regexp(t, "It failed in the last day.*"+failure, got.Warnings)
+		require.Empty(t, got.Unchecked)
+	}
+}
+
+func TestFailingRecordingRuleIsNotSaidToSkipLines(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.addAt(s.interval.End-int64(time.Minute), "shop", "panic: boom")
+	rule := alertOn(`sum by (a) (count_over_time({service_name="shop"} | json [5m]))`)
+	rule.Group.Rules[0].Alert, rule.Group.Rules[0].Record = "", "lines"
+	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Regexp(t, "panic: boom.*A recording rule fails on such lines", got.Warnings)
+}
+
 func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
 	s := newStore(t, inBucket)
 	rule := alertOn(`(sum(count_over_time({service_name="shop"} [10s])) or vector(0)) > 1000`)
