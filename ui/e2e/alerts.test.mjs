@@ -151,3 +151,25 @@ test('the preview does not take late lines for a low count', async () => {
   assert.match(await late.locator('.sidepanel .would').textContent(), /^It would not have fired/);
   await late.close();
 });
+
+test('the preview takes longer steps if its query lacks memory, and says so', async () => {
+  await log('kaboom', 3 * 3600e3, 'rare');
+  const small = await newPage();
+  const previewOfDay = async () => {
+    await open(small, find('kaboom', { tenant: 'shop', from: 'now-24h' }));
+    await small.locator('.row').first().waitFor();
+    await small.getByRole('button', { name: 'Save or share', exact: true }).click();
+    await small.getByRole('button', { name: 'Create alert', exact: true }).click();
+    return small.locator('.sidepanel .would').textContent();
+  };
+  const note = small.getByText('evaluates the rule only every 5 minutes');
+  assert.match(await previewOfDay(), /^It would have fired once/);
+  assert.equal(await note.count(), 0);
+
+  const hasShortStep = ({ pathname, searchParams }) =>
+    pathname.endsWith('/query_range') && searchParams.get('step') === '60';
+  await small.route(hasShortStep, (route) => route.fulfill({ status: 400, body: 'the query needs too much memory' }));
+  assert.match(await previewOfDay(), /^It would have fired once/);
+  assert.equal(await note.count(), 1);
+  await small.close();
+});

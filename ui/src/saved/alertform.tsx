@@ -269,7 +269,8 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
               )}
               {rule && preview?.series && (
                 <Trial
-                  {...{ rule, start, end, step }}
+                  {...{ rule, start, end }}
+                  step={preview.step}
                   series={preview.series}
                   wait={durationMs(details.wait)}
                   keep={durationMs(stored.keep_firing_for ?? '0s')}

@@ -122,7 +122,7 @@ function Ages({ rule, series, end }: Props) {
 export const Trial = (props: Props) => useMemo(() => <Outcome {...props} />, [...Object.values(props), useZone()]);
 
 function Outcome(props: Props) {
-  const { rule, series, start, end } = props;
+  const { rule, series, start, end, step } = props;
   const fired = series
     .map((s) => ({ name: nameOf(s, rule), at: firings(s.values, rule, props) }))
     .filter(({ at }) => at.length > 0);
@@ -151,6 +151,12 @@ function Outcome(props: Props) {
           `It would not have fired in the ${Date.now() - end < 600e3 ? 'last' : 'selected'} ${spanText(end - start)}.`
         )}
       </p>
+      {step > 60e3 && (
+        <p class="small quiet">
+          This preview evaluates the rule only every {spanText(step)}, so it may miss or join short incidents. A shorter
+          time range is more exact.
+        </p>
+      )}
       {rule.form.when === 'silent' && <Ages {...props} />}
     </>
   );

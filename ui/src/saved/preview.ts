@@ -4,6 +4,7 @@ import { json, ns, type Series, type Times } from '../api';
 import { instant } from '../explore/table/groups';
 import { isMetric } from '../logql';
 import { type Search, searchOf } from '../search/refine';
+import { niceStep } from '../time';
 import { type Form, loadValues, type Meaning, rulePath } from './meaning';
 import { compares, endingWith, mayGroup, proposeThreshold } from './rule';
 
@@ -14,6 +15,8 @@ interface Preview {
   rule?: Meaning;
   search?: Search | null;
   series?: Series[];
+  // step is that of the series.
+  step: number;
   // onlyFiring is set if the series lack the values at which the rule does not fire.
   onlyFiring?: boolean;
   error?: string;
@@ -44,7 +47,7 @@ export function usePreview(input: Form, expr: string | undefined, start: number,
   const [preview, set] = useState<Preview>();
   useEffect(() => {
     const stop = new AbortController();
-    const next: Preview = { of: input };
+    const next: Preview = { of: input, step };
     const ask = (form: Form) => draft(form, { expr, start: ns(start), end: ns(end) }, stop.signal);
     const run = async () => {
       const metric = isMetric(input.q);
@@ -56,10 +59,19 @@ export function usePreview(input: Form, expr: string | undefined, start: number,
       const by = !metric && mayGroup(when) ? (input.by ?? known?.rule?.form.by) : undefined;
       const rule = await ask(hasWhere(next.search) ? { q, window } : { ...input, q, by });
       next.rule = rule;
-      const load = (query: string) => valuesUntilEnd(rule, query, { start, end, step }, stop.signal);
+      const load = (query: string): Promise<Series[]> =>
+        valuesUntilEnd(rule, query, { start, end, step: next.step }, stop.signal).catch((error) => {
+          // The memory of a query grows with its groups times its steps.
+          const longer = Math.max(60e3, niceStep(end - start, 500));
+          if (!/memory/.test(error.message) || next.step >= longer) throw error;
+          next.step = longer;
+          return load(query);
+        });
+      const loaded = known?.rule?.watched === rule.watched && !known.onlyFiring && known.series;
+      if (loaded) next.step = known.step;
       // If there are too many groups to draw, those that fire may still be few.
       const series: Series[] =
-        (known?.rule?.watched === rule.watched && !known.onlyFiring && known.series) ||
+        loaded ||
         (await load(rule.watched).catch((error) => {
           next.onlyFiring = /number of series/.test(error.message);
           return next.onlyFiring ? load(rule.expr) : Promise.reject(error);
@@ -67,7 +79,7 @@ export function usePreview(input: Form, expr: string | undefined, start: number,
       next.series = series;
       if (input.threshold !== undefined || !compares(rule.form.when)) return;
       const values = series.flatMap((s) => s.values.map(([, v]) => Number(v)));
-      const threshold = proposeThreshold(rule, values, (series.length * (end - start)) / step);
+      const threshold = proposeThreshold(rule, values, (series.length * (end - start)) / next.step);
       next.rule = await ask({ ...rule.form, threshold });
     };
     const update = async () => {
