@@ -271,9 +271,14 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 	return r.hasSamples || fine.hasSamples || hasValues && head == expr, failure
 }
 
-// earlierFailure looks for a failure at the steps that r omits because their windows are partly hidden.
+// earlierFailure looks for a failure at the steps that r omits because some of their windows are partly hidden. A step
+// without any whole window has no line that the next one lacks, and its low counts could make every series fire.
 func (r *replay) earlierFailure(expr syntax.SampleExpr) error {
-	earliest := time.Unix(0, max(r.interval.Start, r.interval.End-int64(replayedTime)))
+	firstWhole := r.interval.End
+	for _, agg := range rangesIn(expr) {
+		firstWhole = min(firstWhole, r.interval.Start+int64(agg.Range+agg.Offset))
+	}
+	earliest := time.Unix(0, max(firstWhole, r.interval.End-int64(replayedTime)))
 	omitted := *r
 	omitted.start = r.start.Add(-r.start.Sub(earliest).Truncate(r.step))
 	omitted.end = r.start.Add(-r.step)

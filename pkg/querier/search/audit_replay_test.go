@@ -368,6 +368,27 @@ func TestFailuresAreFoundInPartlyHiddenWindows(t *testing.T) {
 	}
 }
 
+func TestLowCountsOfPartlyHiddenWindowsAreNoFailure(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 10
+	s := newLimitedStore(t, inBucket, lim)
+	const lookback = 2 * time.Hour
+	for peer := range 20 {
+		for age := time.Duration(0); age < lookback; age += 5 * time.Minute {
+			s.addAt(s.interval.End-int64(age+time.Second), "auth", fmt.Sprintf(`{"peer":%d}`, peer))
+		}
+	}
+	now := time.Unix(0, s.interval.End)
+	store := shortLookback{s.querier, now.Add(-lookback).UnixNano()}
+	for _, window := range []string{"30m", "1h", "7d"} {
+		rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | json [` + window + `])) < 4`)
+		got, err := AuditRule(s.ctx, store, rule, now)
+		require.NoError(t, err)
+		require.Empty(t, got.Warnings, window)
+		require.Empty(t, got.Unchecked, window)
+	}
+}
+
 func TestFailingRecordingRuleIsNotSaidToSkipLines(t *testing.T) {
 	s := newStore(t, inBucket)
 	s.addAt(s.interval.End-int64(time.Minute), "shop", "panic: boom")
