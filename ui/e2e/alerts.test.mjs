@@ -173,3 +173,21 @@ test('the preview takes longer steps if its query lacks memory, and says so', as
   assert.equal(await note.count(), 1);
   await small.close();
 });
+
+test('groups that are too many to list are not said to have no lines', async () => {
+  await log('swept', 60e3, 'sweeper');
+  const many = await newPage();
+  const asksForAllGroups = ({ pathname, searchParams }) =>
+    pathname.endsWith('/query_range') && /^time\(\)[^>]*$/.test(searchParams.get('query'));
+  await many.route(asksForAllGroups, (route) => route.fulfill({ status: 400, body: 'maximum number of series' }));
+  await open(many, find('swept', { tenant: 'shop' }));
+  await many.locator('.row').first().waitFor();
+  await many.getByRole('button', { name: 'Save or share', exact: true }).click();
+  await many.getByRole('button', { name: 'Create alert', exact: true }).click();
+  await many.getByText('It would have fired once').waitFor();
+  await many.getByLabel('Condition', { exact: true }).selectOption('silent');
+  await many.getByText('It would not have fired').waitFor();
+  assert.equal(await many.getByText('No lines match').count(), 0);
+  assert.equal(await many.getByLabel('Watched groups').count(), 0);
+  await many.close();
+});

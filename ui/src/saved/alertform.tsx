@@ -272,6 +272,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                   {...{ rule, start, end }}
                   step={preview.step}
                   series={preview.series}
+                  onlyFiring={preview.onlyFiring}
                   wait={durationMs(details.wait)}
                   keep={durationMs(stored.keep_firing_for ?? '0s')}
                 />

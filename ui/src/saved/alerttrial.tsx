@@ -18,6 +18,7 @@ interface Props extends Schedule {
   rule: Meaning;
   series: Series[];
   start: number;
+  onlyFiring?: boolean;
 }
 
 // mostDrawn is how many series the chart has, which is the number of its colours.
@@ -99,7 +100,8 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
 }
 
 // Ages lists the groups that are watched for silence, the longest silence first.
-function Ages({ rule, series, end }: Props) {
+function Ages({ rule, series, end, onlyFiring }: Props) {
+  if (onlyFiring && !series.length) return null;
   const ages = series.map((s) => {
     const [time, age] = s.values.at(-1)!;
     return { name: nameOf(s, rule) || 'All lines', age: Math.max(0, Number(age) + end / 1e3 - time) };
