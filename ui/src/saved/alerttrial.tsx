@@ -155,8 +155,7 @@ function Outcome(props: Props) {
       </p>
       {step > 60e3 && (
         <p class="small quiet">
-          This preview evaluates the rule only every {spanText(step)}, so it may miss or join short incidents. A shorter
-          time range is more exact.
+          This preview evaluates the rule only every {spanText(step)}, so it may miss or join short incidents.
         </p>
       )}
       {rule.form.when === 'silent' && <Ages {...props} />}
