@@ -78,9 +78,7 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 		failure = cmp.Or(failure, err)
 		a.user = user
 		release()
-		isTooLarge := errors.Is(a.err, engine.ErrMaxMemory) || errors.Is(a.err, membudget.ErrFull) ||
-			errors.Is(a.err, errTooManyPoints)
-		if earlier != nil || !isTooLarge || step >= longestStep {
+		if earlier != nil || !isTooLarge(a.err) || step >= longestStep {
 			break
 		}
 		a.out.Facts = a.out.Facts[:facts]
@@ -95,6 +93,10 @@ func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues
 		return true, failure
 	}
 	return hasValues, failure
+}
+
+func isTooLarge(err error) bool {
+	return errors.Is(err, engine.ErrMaxMemory) || errors.Is(err, membudget.ErrFull) || errors.Is(err, errTooManyPoints)
 }
 
 func shortestWindow(expr syntax.SampleExpr) time.Duration {
@@ -265,7 +267,7 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 		}
 		failure = cmp.Or(err, failure)
 	}
-	if failure = cmp.Or(fine.skipped, failure); failure == nil {
+	if failure = cmp.Or(fine.skipped, failure); failure == nil && r.err == nil {
 		failure = fine.earlierFailure(expr)
 	}
 	return r.hasSamples || fine.hasSamples || hasValues && head == expr, failure
@@ -276,13 +278,21 @@ func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
 func (r *replay) earlierFailure(expr syntax.SampleExpr) error {
 	firstWhole := r.interval.End
 	for _, agg := range rangesIn(expr) {
-		firstWhole = min(firstWhole, r.interval.Start+int64(agg.Range+agg.Offset))
+		needed := agg.Range
+		if agg.Op == syntax.OpMaxOverTime && agg.Unwrap.IsTimestamp() {
+			needed = 0 // The time of the last line does not depend on older ones.
+		}
+		firstWhole = min(firstWhole, r.interval.Start+int64(needed+agg.Offset))
 	}
 	earliest := time.Unix(0, max(firstWhole, r.interval.End-int64(replayedTime)))
 	omitted := *r
 	omitted.start = r.start.Add(-r.start.Sub(earliest).Truncate(r.step))
 	omitted.end = r.start.Add(-r.step)
 	_, failure := omitted.mostSeries(expr)
+	if isTooLarge(r.err) && r.step >= auditStep { // Another attempt would take the same steps here.
+		r.err = nil
+		r.fact("Earlier steps need too much memory, so they were not checked for failures.")
+	}
 	return cmp.Or(omitted.skipped, failure)
 }
 

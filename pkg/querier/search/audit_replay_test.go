@@ -389,6 +389,42 @@ func TestLowCountsOfPartlyHiddenWindowsAreNoFailure(t *testing.T) {
 	}
 }
 
+// fullBefore has no memory for the metric queries that begin before a time.
+type fullBefore struct {
+	AuditStore
+	time int64
+}
+
+func (s fullBefore) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
+	if metric, ok := req.(engine.MetricRequest); ok && metric.Start < s.time {
+		return engine.Result{}, engine.ErrMaxMemory
+	}
+	return s.AuditStore.Query(ctx, req)
+}
+
+func TestPastSilenceOfTooManySeriesIsFoundInAPartlyHiddenWindow(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 10
+	s := newLimitedStore(t, inBucket, lim)
+	for peer := range 20 {
+		for _, age := range []time.Duration{8 * time.Hour, time.Hour} {
+			s.addAt(s.interval.End-int64(age), "auth", fmt.Sprintf(`{"peer":%d}`, peer))
+		}
+	}
+	now := time.Unix(0, s.interval.End)
+	store := shortLookback{s.querier, now.Add(-12 * time.Hour).UnixNano()}
+	rule := alertOn(`time() - max_over_time({service_name="auth"} | json | unwrap __timestamp__ [7d]) by (peer) > 7200`)
+	got, err := AuditRule(s.ctx, store, rule, now)
+	require.NoError(t, err)
+	require.Regexp(t, "It failed in the last day.*number of series", got.Warnings)
+
+	got, err = AuditRule(s.ctx, fullBefore{store, now.Add(-time.Hour).UnixNano()}, rule, now)
+	require.NoError(t, err)
+	require.Empty(t, got.Unchecked)
+	require.Contains(t, got.Facts, "Earlier steps need too much memory, so they were not checked for failures.")
+	require.NotContains(t, got.Summary, "1d")
+}
+
 func TestFailingRecordingRuleIsNotSaidToSkipLines(t *testing.T) {
 	s := newStore(t, inBucket)
 	s.addAt(s.interval.End-int64(time.Minute), "shop", "panic: boom")
