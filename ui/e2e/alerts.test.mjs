@@ -174,8 +174,9 @@ test('the preview takes longer steps if its query lacks memory, and says so', as
   await small.close();
 });
 
-test('groups that are too many to list are not said to have no lines', async () => {
-  await log('swept', 60e3, 'sweeper');
+test('groups that are too many to list are not said to have no lines, or to be still silent', async () => {
+  await log('swept', 26 * 3600e3, 'sweeper');
+  await log('swept', 30 * 60e3, 'sweeper');
   const many = await newPage();
   const asksForAllGroups = ({ pathname, searchParams }) =>
     pathname.endsWith('/query_range') && /^time\(\)[^>]*$/.test(searchParams.get('query'));
@@ -184,9 +185,9 @@ test('groups that are too many to list are not said to have no lines', async () 
   await many.locator('.row').first().waitFor();
   await many.getByRole('button', { name: 'Save or share', exact: true }).click();
   await many.getByRole('button', { name: 'Create alert', exact: true }).click();
-  await many.getByText('It would have fired once').waitFor();
+  await many.getByText('It would have fired once above 0').waitFor();
   await many.getByLabel('Condition', { exact: true }).selectOption('silent');
-  await many.getByText('It would not have fired').waitFor();
+  await many.getByText('It would have fired once above 25 h').waitFor();
   assert.equal(await many.getByText('No lines match').count(), 0);
   assert.equal(await many.getByLabel('Watched groups').count(), 0);
   await many.close();

@@ -100,12 +100,13 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
 }
 
 // Ages lists the groups that are watched for silence, the longest silence first.
-function Ages({ rule, series, end, onlyFiring }: Props) {
-  if (onlyFiring && !series.length) return null;
-  const ages = series.map((s) => {
+function Ages({ rule, series, end, step, onlyFiring }: Props) {
+  const ages = series.flatMap((s) => {
     const [time, age] = s.values.at(-1)!;
+    if (onlyFiring && time * 1e3 < end - step) return []; // It has stopped firing, so its age is unknown.
     return { name: nameOf(s, rule) || 'All lines', age: Math.max(0, Number(age) + end / 1e3 - time) };
   });
+  if (onlyFiring && !ages.length) return null;
   if (!ages.length) return <p class="why">No lines match within the window, so this alert cannot fire yet.</p>;
   return (
     <ul class="ages" aria-label="Watched groups">
