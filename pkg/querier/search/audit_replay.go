@@ -12,6 +12,7 @@ import (
 	"logstore/internal/english"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
 	"logstore/pkg/ruler/rules"
@@ -279,7 +280,7 @@ func (r *replay) earlierFailure(expr syntax.SampleExpr) error {
 	firstWhole := r.interval.End
 	for _, agg := range rangesIn(expr) {
 		needed := agg.Range
-		if agg.Op == syntax.OpMaxOverTime && agg.Unwrap.IsTimestamp() {
+		if functionOf(agg) == searchexpr.LastSeen {
 			needed = 0 // The time of the last line does not depend on older ones.
 		}
 		firstWhole = min(firstWhole, r.interval.Start+int64(needed+agg.Offset))
