@@ -67,7 +67,12 @@ func TestReleasedAlerts(t *testing.T) {
 	}))
 	t.Cleanup(alertmanager.Close)
 	s := newStore(t, &release419f6c4b)
-	start := func() { s.startIn(filepath.Join(s.dir, "alerting"), "ALERTMANAGER="+alertmanager.URL) }
+	start := func() {
+		s.prepare(filepath.Join(s.dir, "alerting"), "ALERTMANAGER="+alertmanager.URL)
+		// This member has saved the state. Any other would remove it, because it is more than a day old.
+		s.Args = append(s.Args, "-ingester.lifecycler.ID=one")
+		s.Start()
+	}
 
 	// These are the times at which the release activated the alerts.
 	want := []string{
