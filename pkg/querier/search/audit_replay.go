@@ -108,10 +108,20 @@ func shortestWindow(expr syntax.SampleExpr) time.Duration {
 	return window
 }
 
+// coveringStep returns the step at which an audit reads all lines of a rule.
+func coveringStep(expr syntax.SampleExpr) time.Duration {
+	return min(auditStep, max(shortestWindow(expr), leastWindowStep))
+}
+
+// stepAtOrBefore returns the last step up to a time in nanoseconds. The querier counts the steps from 1970.
+func stepAtOrBefore(ns int64, step time.Duration) time.Time {
+	return time.Unix(0, ns-ns%int64(step)).UTC()
+}
+
 // finer returns a replay with shorter steps, whose windows cover the day, or else r. The ruler's windows lie elsewhere
 // in each interval, so it may meet what those of r divide or leave out.
 func (r *replay) finer(expr syntax.SampleExpr) *replay {
-	if step := min(auditStep, max(shortestWindow(expr), leastWindowStep)); step < r.step && !syntax.IsScalar(expr) {
+	if step := coveringStep(expr); step < r.step && !syntax.IsScalar(expr) {
 		return r.newReplay(r.rule, expr, step)
 	}
 	return r
@@ -130,7 +140,7 @@ func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.
 		day = visiblePeriod(max(length, int64(step)))
 	}
 	latest := a.interval.End - int64(rule.Options.OffsetOf(&rule.Group))
-	end := time.Unix(0, latest-latest%int64(step)).UTC()
+	end := stepAtOrBefore(latest, step)
 	if step >= longStep { // The ruler may run it at any minute, and the last multiple may be most of a day ago.
 		end = time.Unix(0, latest).UTC().Truncate(time.Millisecond)
 		earliest -= int64(time.Millisecond)
@@ -285,12 +295,14 @@ func (r *replay) earlierFailure(expr syntax.SampleExpr) error {
 		}
 		firstWhole = min(firstWhole, r.interval.Start+int64(needed+agg.Offset))
 	}
-	earliest := time.Unix(0, max(firstWhole, r.interval.End-int64(replayedTime)))
+	earliest := max(firstWhole, r.interval.End-int64(replayedTime))
 	omitted := *r
-	omitted.start = r.start.Add(-r.start.Sub(earliest).Truncate(r.step))
-	omitted.end = r.start.Add(-r.step)
+	// Shorter steps would take more memory, and more often meet a running job whose last success is hidden.
+	omitted.step = coveringStep(expr)
+	omitted.start = stepAtOrBefore(earliest-1, omitted.step).Add(omitted.step)
+	omitted.end = stepAtOrBefore(r.start.UnixNano()-1, omitted.step)
 	_, failure := omitted.mostSeries(expr)
-	if isTooLarge(r.err) && r.step >= auditStep { // Another attempt would take the same steps here.
+	if isTooLarge(r.err) { // Another attempt would take the same steps here.
 		r.err = nil
 		r.fact("Earlier steps need too much memory, so they were not checked for failures.")
 	}

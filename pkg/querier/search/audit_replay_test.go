@@ -389,6 +389,27 @@ func TestLowCountsOfPartlyHiddenWindowsAreNoFailure(t *testing.T) {
 	}
 }
 
+// The first job that the lookback shows has no earlier success while it runs.
+func TestShortJobsInPartlyHiddenWindowsAreNoFailure(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxQuerySeries = 10
+	s := newLimitedStore(t, inBucket, lim)
+	now := time.Unix(0, s.interval.End)
+	for peer := range 20 {
+		for age := time.Hour; age <= 12*time.Hour; age += time.Hour {
+			start := now.Truncate(time.Hour).Add(-age + 2*time.Second)
+			s.addAt(start.UnixNano(), "auth", fmt.Sprintf(`{"peer":%d,"msg":"started"}`, peer))
+			s.addAt(start.Add(2*time.Minute).UnixNano(), "auth", fmt.Sprintf(`{"peer":%d,"msg":"succeeded"}`, peer))
+		}
+	}
+	store := shortLookback{s.querier, now.Truncate(time.Hour).Add(-12*time.Hour - 30*time.Minute).UnixNano()}
+	const last = `max_over_time({service_name="auth"} |= %q | json | unwrap __timestamp__ [7d]) by (peer)`
+	got, err := AuditRule(s.ctx, store, alertOn(fmt.Sprintf(last+" unless "+last, "started", "succeeded")), now)
+	require.NoError(t, err)
+	require.Empty(t, got.Warnings)
+	require.Empty(t, got.Unchecked)
+}
+
 // fullBefore has no memory for the metric queries that begin before a time.
 type fullBefore struct {
 	AuditStore
