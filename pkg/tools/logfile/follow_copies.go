@@ -3,6 +3,7 @@ package logfile
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"io"
 	"math"
 	"os"
@@ -163,6 +164,10 @@ func (t *followed) compare(c *candidate) int {
 		return noMatch
 	}
 	defer file.Close()
+	return t.compareOpen(c, file)
+}
+
+func (t *followed) compareOpen(c *candidate, file *os.File) int {
 	unpack := !t.Content.Packed && isPackedFile(file)
 	if !t.Content.beginsText(textOf(file, unpack)) {
 		return noMatch
@@ -214,9 +219,13 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 		return false
 	case c.content.Packed && (beside || !t.isListed() && t.file != nil):
 		// The original is about to go, and moveToCopy compares the rest then.
-		return t.Content.beginsText(bytes.NewReader(c.head)) || beside && len(c.head) < t.Content.HeadSize
+		tooShort := len(c.head) < t.Content.HeadSize
+		return t.Content.beginsText(bytes.NewReader(c.head)) || tooShort && (beside || c.isRotatedFrom(t.Log))
 	case !t.isListed():
-		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compare(c.candidate) != noMatch
+		// The copy may have been compressed and removed since it was opened.
+		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compareOpen(c.candidate, c.file) != noMatch
+	case isSetAside(t.Path) && c.isRotatedFrom(t.Log):
+		// The names say that this is a copy, however long it takes.
 	case !c.isRotatedFrom(t.Log) || t.Path != t.Log && !c.content.Packed:
 		// The names do not say that this is a copy, so it waits only for a short time.
 		if c.content.Head != t.Content.Head || c.Size == 0 || c.Path == t.Log || !c.mayBeCopying(t) {
@@ -226,8 +235,11 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 		return false // Files that were found together may be equal by chance. An original would have gone by now.
 	}
 	defer f.keepBudget(t)
-	// If the original was truncated before the comparison, the next scan moves the content to the copy.
-	return f.reopen(t) == nil && (c.isBeginningOf(t.file) || !f.observe(t))
+	// If the original was removed or truncated before the comparison, the next scan moves the content to the copy.
+	if err := f.reopen(t); err != nil {
+		return errors.Is(err, errMoved)
+	}
+	return c.isBeginningOf(t.file) || !f.observe(t)
 }
 
 // mayBeCopying reports whether a file has appeared after a content, and so lately that it may be a copy in the making.

@@ -1,0 +1,119 @@
+package logfile
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// logrotateSteps returns the changes by which logrotate rotates and compresses a.log, in the order of its system calls.
+func logrotateSteps(s *site, method string) (steps []func()) {
+	copySteps := func(from, to string, encode func(string) string) []func() {
+		return []func(){
+			func() { s.write(to, "") },
+			func() { s.write(to, encode(s.read(from))[:8]) },
+			func() { s.write(to, encode(s.read(from))[8:]) },
+		}
+	}
+	plain := func(text string) string { return text }
+
+	switch method {
+	case "create":
+		steps = []func(){func() { s.rename("a.log", "a.log.1") }, func() { s.write("a.log", "") }}
+	case "copytruncate":
+		steps = append(copySteps("a.log", "a.log.1", plain), func() { s.truncate("a.log") })
+	case "renamecopy":
+		steps = slices.Concat([]func(){func() { s.rename("a.log", "a.log.tmp") }},
+			copySteps("a.log.tmp", "a.log.1", plain), []func(){func() { s.remove("a.log.tmp") }})
+	}
+	return slices.Concat(steps, copySteps("a.log.1", "a.log.1.gz", gzipped), []func(){func() { s.remove("a.log.1") }})
+}
+
+func TestFollowLooksBetweenTheStepsOfLogrotate(t *testing.T) {
+	for _, method := range []string{"create", "copytruncate", "renamecopy"} {
+		for _, seenBefore := range []bool{true, false} {
+			for _, pause := range []time.Duration{time.Second, 2 * settleTime} {
+				if method == "copytruncate" && !seenBefore && pause > settleTime {
+					continue // Nothing tells these two files from two that are equal by chance.
+				}
+				for after := range logrotateSteps(nil, method) {
+					name := fmt.Sprintf("%s seen=%t %s after step %d", method, seenBefore, pause, after)
+					t.Run(name, func(t *testing.T) {
+						onSite(t, func(s *site) {
+							s.write("a.log", "same\nzero\n")
+							s.expect("same", "zero")
+							if !seenBefore {
+								s.rename("a.log", "a.log.2")
+							}
+							s.write("a.log", "same\none\n")
+							for i, step := range logrotateSteps(s, method) {
+								if step(); i == after {
+									s.run(pause)
+								}
+							}
+							s.run(2 * settleTime)
+							s.write("a.log", "same\ntwo\n")
+							s.expect("same", "one", "same", "two")
+						}, "*.log")
+					})
+				}
+			}
+		}
+	}
+}
+
+func TestFollowWhileLogrotateOvertakesAListing(t *testing.T) {
+	for _, method := range []string{"create", "copytruncate", "renamecopy"} {
+		t.Run(method, func(t *testing.T) {
+			onSite(t, func(s *site) {
+				s.write("a.log", "one\n")
+				s.expect("one")
+				s.restart()
+				s.write("a.log", "two lines\n")
+				rotate := sync.OnceFunc(func() {
+					for _, step := range logrotateSteps(s, method) {
+						step()
+					}
+				})
+				// A scan asks about a.log after it has found that file, and before it lists the rotated ones.
+				s.follower.cfg.Ignore = func(string) bool { rotate(); return false }
+				s.expect("two lines")
+			}, "*.log")
+		})
+	}
+}
+
+func TestFollowKnowsACopyThatIsRemovedAfterItWasOpened(t *testing.T) {
+	onSite(t, func(s *site) {
+		s.write("a.log", "one\n")
+		s.expect("one")
+		s.write("a.log.1", "one\n")
+		s.remove("a.log")
+		_, unknown, _ := s.follower.locate()
+		require.Len(s, unknown, 1)
+		file, err := os.Open(unknown[0].Path)
+		require.NoError(s, err)
+		defer file.Close()
+
+		s.remove("a.log.1")
+		require.True(s, s.follower.isOriginal(s.follower.files[0], &possibleCopy{candidate: unknown[0], file: file}))
+	}, "*.log")
+}
+
+func TestFollowReadsOtherFilesBesideOneThatWasSetAside(t *testing.T) {
+	onSite(t, func(s *site) {
+		s.write("a.log", "same\none\n")
+		s.expect("same", "one")
+		s.rename("a.log", "a.log.tmp")
+		s.expect()
+		s.write("a.log.1", "same\ntwo\n")
+		s.expect("same", "two")
+		s.write("a.log", "same\n")
+		s.expect("same")
+	}, "*.log")
+}
