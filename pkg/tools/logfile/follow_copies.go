@@ -97,6 +97,9 @@ func (f *Follower) bestCopy(t *followed, candidates []*candidate) int {
 			continue
 		}
 		m := t.compare(c)
+		if best >= 0 && m <= bestMatch && IsPacked(c.Path) && c.extends(candidates[best].Path) {
+			continue // It only looks older: logrotate gives it the time of the log.
+		}
 		// Only its first line speaks for a partial copy. So a second listing must show that there is no better one.
 		if m == noMatch || m == partialMatch && (t.location != missing || f.isCopyOfAnother(t, c)) {
 			continue
@@ -106,6 +109,11 @@ func (f *Follower) bestCopy(t *followed, candidates []*candidate) int {
 		}
 	}
 	return best
+}
+
+// extends reports whether the path of a file is another path with one more extension.
+func (c *candidate) extends(path string) bool {
+	return strings.TrimSuffix(c.Path, filepath.Ext(c.Path)) == path
 }
 
 // isCopyOfAnother reports whether a file has all bytes of another content of a log, whose file has gone or is about to.
@@ -213,7 +221,7 @@ type possibleCopy struct {
 
 // isOriginal reports whether a file is a copy of a content, or the beginning of a copy that is being made.
 func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
-	beside := t.Path != t.Log && strings.TrimSuffix(c.Path, filepath.Ext(c.Path)) == t.Path
+	beside := t.Path != t.Log && c.extends(t.Path)
 	switch {
 	case t.Content.Packed:
 		return false

@@ -31,7 +31,15 @@ func logrotateSteps(s *site, method string) (steps []func()) {
 		steps = slices.Concat([]func(){func() { s.rename("a.log", "a.log.tmp") }},
 			copySteps("a.log.tmp", "a.log.1", plain), []func(){func() { s.remove("a.log.tmp") }})
 	}
-	return slices.Concat(steps, copySteps("a.log.1", "a.log.1.gz", gzipped), []func(){func() { s.remove("a.log.1") }})
+	// The compressed file gets the time of the log, which is earlier than that of an uncompressed copy.
+	backdate := func() {
+		info, err := os.Stat(s.path("a.log.1"))
+		require.NoError(s, err)
+		require.NoError(s, os.Chtimes(s.path("a.log.1.gz"), time.Time{}, info.ModTime()))
+		require.NoError(s, os.Chtimes(s.path("a.log.1"), time.Time{}, info.ModTime().Add(time.Millisecond)))
+	}
+	steps = append(steps, copySteps("a.log.1", "a.log.1.gz", gzipped)...)
+	return append(steps, backdate, func() { s.remove("a.log.1") })
 }
 
 func TestFollowLooksBetweenTheStepsOfLogrotate(t *testing.T) {
