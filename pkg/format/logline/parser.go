@@ -208,7 +208,7 @@ func (p *parser) addsTime(stamp *Stamp) bool {
 	isSameYear := first.Year == stamp.Year || first.Year == 0 || stamp.Year == 0
 	isSwapped := first.Day == stamp.Month && first.Month == stamp.Day // One line does not show the order of a date.
 	isSameDay := isSameYear && (first.Day == stamp.Day && first.Month == stamp.Month || isSwapped)
-	isSame := inStep && first.Hour == stamp.Hour && (!stamp.Dated() || isSameDay)
+	isSame := inStep && first.Hour == stamp.Hour && (!first.Dated() || !stamp.Dated() || isSameDay)
 	if p.level != NoLevel {
 		return !isSame || !stamp.Dated()
 	}

@@ -52,6 +52,9 @@ func TestHeader(t *testing.T) {
 	f("Mar  7 14:05:09 web1 backup[7]: 00:07:13 elapsed", "00:07:13 elapsed", "web1 backup[7]")
 	f(day+" [WARNING] Mar 17 14:05:09 disk almost full", "disk almost full", "[WARNING]")
 	f("2027-01-04T17:00:01.123456789Z INFO 01/04/2027 17:00:01 listening", "listening", "INFO")
+	f("14:05:09,100 INFO  [stdout] (default task-1) 2026-03-17 14:05:09,100 listening", "listening",
+		"INFO [stdout] (default task-1)")
+	f("14:05:09,100 INFO  [main] 2026-03-17 13:05:09 is the cutoff", "2026-03-17 13:05:09 is the cutoff", "INFO [main]")
 	f("2026-03-17 02:07:13 00:07:13 elapsed", "00:07:13 elapsed", "")
 	f("Mar 17 14:05:09 web1 app[7]: [INFO] 2026-03-17 14:05:09,100 listening", "listening",
 		"web1 app[7] [INFO] 2026-03-17 14:05:09,100")
