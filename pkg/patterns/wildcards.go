@@ -57,8 +57,8 @@ func wildcardsOf(p *Pattern, m *miner.Miner, labelNames map[string]bool) []Wildc
 		f.inPath = true
 		out = append(out, f.within(p.Path, `[^\s"]+`, func(line string) string {
 			_, at, _ := findRequest(line, m)
-			path := line[at:]
-			return path[:strings.IndexAny(path+" ", " \t\r\n\"")]
+			end, _ := pathEnd(line, at, afterTarget)
+			return line[at:end]
 		})...)
 	}
 	return out
