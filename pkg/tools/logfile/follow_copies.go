@@ -219,7 +219,7 @@ type possibleCopy struct {
 	since time.Time
 }
 
-// isOriginal reports whether a file is a copy of a content, or the beginning of a copy that is being made.
+// isOriginal reports whether a file only repeats a content: as its copy, or as either side of a copy in the making.
 func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	beside := t.Path != t.Log && c.extends(t.Path)
 	switch {
@@ -227,16 +227,15 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 		return false
 	case c.content.Packed && (beside || !t.isListed() && t.file != nil):
 		// The original is about to go, and moveToCopy compares the rest then.
-		tooShort := len(c.head) < t.Content.HeadSize
-		return t.Content.beginsText(bytes.NewReader(c.head)) || tooShort && (beside || c.isRotatedFrom(t.Log))
+		return t.Content.beginsText(bytes.NewReader(c.head)) || beside && len(c.head) < t.Content.HeadSize
 	case !t.isListed():
 		// The copy may have been compressed and removed since it was opened.
 		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compareOpen(c.candidate, c.file) != noMatch
-	case isSetAside(t.Path) && c.isRotatedFrom(t.Log):
-		// The names say that this is a copy, however long it takes.
+	case c.isBeingCopiedTo(t):
+		return true // The copy will have all its lines.
 	case !c.isRotatedFrom(t.Log) || t.Path != t.Log && !c.content.Packed:
 		// The names do not say that this is a copy, so it waits only for a short time.
-		if c.content.Head != t.Content.Head || c.Size == 0 || c.Path == t.Log || !c.mayBeCopying(t) {
+		if c.content.Head != t.Content.Head || c.content.Size == 0 || c.Path == t.Log || !c.mayBeCopying(t) {
 			return false
 		}
 	case !t.found.Before(c.since) && time.Since(c.since) > settleTime:
@@ -250,9 +249,23 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	return c.isBeginningOf(t.file) || !f.observe(t)
 }
 
-// mayBeCopying reports whether a file has appeared after a content, and so lately that it may be a copy in the making.
+// mayBeCopying reports whether a file has appeared or grown so lately that it may be a copy in the making.
 func (c *possibleCopy) mayBeCopying(t *followed) bool {
-	return t.Serial != 0 && t.found.Before(c.since) && time.Since(c.since) < settleTime
+	justAppeared := t.found.Before(c.since) && time.Since(c.since) < settleTime
+	growing := c.isRotatedFrom(t.Log) && time.Since(c.Modified).Abs() < settleTime
+	return t.Serial != 0 && (justAppeared || growing)
+}
+
+// isBeingCopiedTo reports whether a file is a log that logrotate's renamecopy has moved to NAME.tmp, and whether a
+// content is the rotated file that grows from it.
+func (c *possibleCopy) isBeingCopiedTo(t *followed) bool {
+	setAside := filepath.Ext(c.Path) == ".tmp" && c.isRotatedFrom(t.Log)
+	growing := t.Path != t.Log && t.Content.Size > 0 && time.Since(t.changed) < settleTime
+	if !setAside || !growing {
+		return false
+	}
+	holds, _ := t.Content.isIn(c.file) // A file that cannot be read has no copies.
+	return holds
 }
 
 // headOf returns the first window of the text of a compressed file, as far as it can be read.

@@ -52,7 +52,6 @@ type candidate struct {
 // The ranks of candidates put originals before their copies.
 const (
 	originalRank = iota
-	setAsideRank
 	rotatedRank
 	packedRank
 )
@@ -74,8 +73,6 @@ func (l *listing) classify(c *candidate) {
 	}
 
 	switch {
-	case isSetAside(c.Path):
-		c.rank = setAsideRank
 	case IsPacked(c.Path) || filepath.Ext(c.Path) == ".tmp": // The kubelet compresses into a .tmp file.
 		c.rank = packedRank
 	case len(c.origins) > 0:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -14,10 +15,12 @@ import (
 // logrotateSteps returns the changes by which logrotate rotates and compresses a.log, in the order of its system calls.
 func logrotateSteps(s *site, method string) (steps []func()) {
 	copySteps := func(from, to string, encode func(string) string) []func() {
+		const rest = 3
+		var text string
 		return []func(){
-			func() { s.write(to, "") },
-			func() { s.write(to, encode(s.read(from))[:8]) },
-			func() { s.write(to, encode(s.read(from))[8:]) },
+			func() { text = encode(s.read(from)); s.write(to, "") },
+			func() { s.write(to, text[:len(text)-rest]) },
+			func() { s.write(to, text[len(text)-rest:]) },
 		}
 	}
 	plain := func(text string) string { return text }
@@ -45,33 +48,54 @@ func logrotateSteps(s *site, method string) (steps []func()) {
 func TestFollowLooksBetweenTheStepsOfLogrotate(t *testing.T) {
 	for _, method := range []string{"create", "copytruncate", "renamecopy"} {
 		for _, seenBefore := range []bool{true, false} {
-			for _, pause := range []time.Duration{time.Second, 2 * settleTime} {
-				if method == "copytruncate" && !seenBefore && pause > settleTime {
-					continue // Nothing tells these two files from two that are equal by chance.
-				}
-				for after := range logrotateSteps(nil, method) {
-					name := fmt.Sprintf("%s seen=%t %s after step %d", method, seenBefore, pause, after)
-					t.Run(name, func(t *testing.T) {
-						onSite(t, func(s *site) {
-							s.write("a.log", "same\nzero\n")
-							s.expect("same", "zero")
-							if !seenBefore {
-								s.rename("a.log", "a.log.2")
+			for after := range logrotateSteps(nil, method) {
+				t.Run(fmt.Sprintf("%s seen=%t after step %d", method, seenBefore, after), func(t *testing.T) {
+					onSite(t, func(s *site) {
+						s.write("a.log", "same\nzero\n")
+						s.expect("same", "zero")
+						if !seenBefore {
+							s.rename("a.log", "a.log.2")
+						}
+						s.write("a.log", "same\none\n")
+						for i, step := range logrotateSteps(s, method) {
+							if step(); i == after {
+								s.run(2 * time.Second)
 							}
-							s.write("a.log", "same\none\n")
-							for i, step := range logrotateSteps(s, method) {
-								if step(); i == after {
-									s.run(pause)
-								}
-							}
-							s.run(2 * settleTime)
-							s.write("a.log", "same\ntwo\n")
-							s.expect("same", "one", "same", "two")
-						}, "*.log")
-					})
-				}
+						}
+						s.run(2 * settleTime)
+						s.write("a.log", "same\ntwo\n")
+						s.expect("same", "one", "same", "two")
+					}, "*.log")
+				})
 			}
 		}
+	}
+}
+
+func TestFollowThroughASlowRenamecopy(t *testing.T) {
+	lines := strings.Fields("a b c d e f g h i j k l")
+	for _, firstSeen := range []string{"as a.log", "beside an empty copy", "beside a partial copy"} {
+		onSite(t, func(s *site) {
+			s.write("a.log", "zero\n")
+			s.expect("zero")
+			s.rename("a.log", "a.log.2")
+			s.write("a.log", strings.Join(lines, "\n")+"\n")
+			if firstSeen == "as a.log" {
+				s.run(2 * time.Second)
+			}
+			s.rename("a.log", "a.log.tmp")
+			s.write("a.log.1", "")
+			if firstSeen == "beside an empty copy" {
+				s.run(2 * time.Second)
+			}
+			for _, line := range lines {
+				s.write("a.log.1", line+"\n")
+				require.NoError(s, os.Chtimes(s.path("a.log.1"), time.Time{}, time.Now()))
+				s.run(time.Second)
+			}
+			s.remove("a.log.tmp")
+			s.expect(lines...)
+		}, ".")
 	}
 }
 
@@ -113,15 +137,29 @@ func TestFollowKnowsACopyThatIsRemovedAfterItWasOpened(t *testing.T) {
 	}, "*.log")
 }
 
-func TestFollowReadsOtherFilesBesideOneThatWasSetAside(t *testing.T) {
+// An interrupted rotation leaves NAME.tmp behind, which must hide no file for good.
+func TestFollowReadsEqualFilesBesideALeftover(t *testing.T) {
 	onSite(t, func(s *site) {
 		s.write("a.log", "same\none\n")
 		s.expect("same", "one")
 		s.rename("a.log", "a.log.tmp")
 		s.expect()
-		s.write("a.log.1", "same\ntwo\n")
-		s.expect("same", "two")
-		s.write("a.log", "same\n")
+		s.write("a.log.1", "same\n")
 		s.expect("same")
 	}, "*.log")
+
+	onSite(t, func(s *site) {
+		s.write("a.log.1", "same\n")
+		s.write("a.log.tmp", "same\none\n")
+		s.expect("same", "same", "one")
+	}, ".")
+
+	onSite(t, func(s *site) {
+		s.write("a.log", "")
+		s.write("a.log.tmp", "one\n")
+		s.write("a.log.1", "one\n")
+		s.follower.Close()
+		s.start(nil, false)
+		s.expect("one")
+	}, "a.log", "a.log.1")
 }

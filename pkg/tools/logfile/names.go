@@ -63,12 +63,6 @@ func LogName(path string) string {
 	return path
 }
 
-// isSetAside reports whether a path is the one to which logrotate's renamecopy moves a log before it copies it.
-func isSetAside(path string) bool {
-	log, temporary := strings.CutSuffix(path, ".tmp")
-	return temporary && LogName(log) == log
-}
-
 func withoutInfix(path string) string { return infix.ReplaceAllString(path, "$3") }
 
 // formerNames returns the names of the logs from which a file with a name may have been rotated.
