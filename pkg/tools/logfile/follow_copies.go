@@ -97,9 +97,6 @@ func (f *Follower) bestCopy(t *followed, candidates []*candidate) int {
 			continue
 		}
 		m := t.compare(c)
-		if best >= 0 && m <= bestMatch && IsPacked(c.Path) && c.extends(candidates[best].Path) {
-			continue // It only looks older: logrotate gives it the time of the log.
-		}
 		// Only its first line speaks for a partial copy. So a second listing must show that there is no better one.
 		if m == noMatch || m == partialMatch && (t.location != missing || f.isCopyOfAnother(t, c)) {
 			continue
@@ -109,11 +106,6 @@ func (f *Follower) bestCopy(t *followed, candidates []*candidate) int {
 		}
 	}
 	return best
-}
-
-// extends reports whether the path of a file is another path with one more extension.
-func (c *candidate) extends(path string) bool {
-	return strings.TrimSuffix(c.Path, filepath.Ext(c.Path)) == path
 }
 
 // isCopyOfAnother reports whether a file has all bytes of another content of a log, whose file has gone or is about to.
@@ -219,9 +211,9 @@ type possibleCopy struct {
 	since time.Time
 }
 
-// isOriginal reports whether a file only repeats a content: as its copy, or as either side of a copy in the making.
+// isOriginal reports whether a file is a copy of a content, or the beginning of a copy that is being made.
 func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
-	beside := t.Path != t.Log && c.extends(t.Path)
+	beside := t.Path != t.Log && strings.TrimSuffix(c.Path, filepath.Ext(c.Path)) == t.Path
 	switch {
 	case t.Content.Packed:
 		return false
@@ -231,8 +223,8 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	case !t.isListed():
 		// The copy may have been compressed and removed since it was opened.
 		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compareOpen(c.candidate, c.file) != noMatch
-	case c.isBeingCopiedTo(t):
-		return true // The copy will have all its lines.
+	case filepath.Ext(c.Path) == ".tmp" && c.isRotatedFrom(t.Log) && time.Since(t.found) < settleTime:
+		// logrotate's renamecopy removes NAME.tmp when it has copied it, and one scan may have found both files.
 	case !c.isRotatedFrom(t.Log) || t.Path != t.Log && !c.content.Packed:
 		// The names do not say that this is a copy, so it waits only for a short time.
 		if c.content.Head != t.Content.Head || c.content.Size == 0 || c.Path == t.Log || !c.mayBeCopying(t) {
@@ -249,23 +241,9 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	return c.isBeginningOf(t.file) || !f.observe(t)
 }
 
-// mayBeCopying reports whether a file has appeared or grown so lately that it may be a copy in the making.
+// mayBeCopying reports whether a file has appeared after a content, and so lately that it may be a copy in the making.
 func (c *possibleCopy) mayBeCopying(t *followed) bool {
-	justAppeared := t.found.Before(c.since) && time.Since(c.since) < settleTime
-	growing := c.isRotatedFrom(t.Log) && time.Since(c.Modified).Abs() < settleTime
-	return t.Serial != 0 && (justAppeared || growing)
-}
-
-// isBeingCopiedTo reports whether a file is a log that logrotate's renamecopy has moved to NAME.tmp, and whether a
-// content is the rotated file that grows from it.
-func (c *possibleCopy) isBeingCopiedTo(t *followed) bool {
-	setAside := filepath.Ext(c.Path) == ".tmp" && c.isRotatedFrom(t.Log)
-	growing := t.Path != t.Log && t.Content.Size > 0 && time.Since(t.changed) < settleTime
-	if !setAside || !growing {
-		return false
-	}
-	holds, _ := t.Content.isIn(c.file) // A file that cannot be read has no copies.
-	return holds
+	return t.Serial != 0 && t.found.Before(c.since) && time.Since(c.since) < settleTime
 }
 
 // headOf returns the first window of the text of a compressed file, as far as it can be read.

@@ -12,16 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// logrotateSteps returns the changes by which logrotate rotates and compresses a.log, in the order of its system calls.
+// logrotateSteps returns the changes by which logrotate rotates and compresses a small a.log, in their order.
 func logrotateSteps(s *site, method string) (steps []func()) {
 	copySteps := func(from, to string, encode func(string) string) []func() {
-		const rest = 3
-		var text string
-		return []func(){
-			func() { text = encode(s.read(from)); s.write(to, "") },
-			func() { s.write(to, text[:len(text)-rest]) },
-			func() { s.write(to, text[len(text)-rest:]) },
-		}
+		return []func(){func() { s.write(to, "") }, func() { s.write(to, encode(s.read(from))) }}
 	}
 	plain := func(text string) string { return text }
 
@@ -34,15 +28,7 @@ func logrotateSteps(s *site, method string) (steps []func()) {
 		steps = slices.Concat([]func(){func() { s.rename("a.log", "a.log.tmp") }},
 			copySteps("a.log.tmp", "a.log.1", plain), []func(){func() { s.remove("a.log.tmp") }})
 	}
-	// The compressed file gets the time of the log, which is earlier than that of an uncompressed copy.
-	backdate := func() {
-		info, err := os.Stat(s.path("a.log.1"))
-		require.NoError(s, err)
-		require.NoError(s, os.Chtimes(s.path("a.log.1.gz"), time.Time{}, info.ModTime()))
-		require.NoError(s, os.Chtimes(s.path("a.log.1"), time.Time{}, info.ModTime().Add(time.Millisecond)))
-	}
-	steps = append(steps, copySteps("a.log.1", "a.log.1.gz", gzipped)...)
-	return append(steps, backdate, func() { s.remove("a.log.1") })
+	return slices.Concat(steps, copySteps("a.log.1", "a.log.1.gz", gzipped), []func(){func() { s.remove("a.log.1") }})
 }
 
 func TestFollowLooksBetweenTheStepsOfLogrotate(t *testing.T) {
@@ -69,33 +55,6 @@ func TestFollowLooksBetweenTheStepsOfLogrotate(t *testing.T) {
 				})
 			}
 		}
-	}
-}
-
-func TestFollowThroughASlowRenamecopy(t *testing.T) {
-	lines := strings.Fields("a b c d e f g h i j k l")
-	for _, firstSeen := range []string{"as a.log", "beside an empty copy", "beside a partial copy"} {
-		onSite(t, func(s *site) {
-			s.write("a.log", "zero\n")
-			s.expect("zero")
-			s.rename("a.log", "a.log.2")
-			s.write("a.log", strings.Join(lines, "\n")+"\n")
-			if firstSeen == "as a.log" {
-				s.run(2 * time.Second)
-			}
-			s.rename("a.log", "a.log.tmp")
-			s.write("a.log.1", "")
-			if firstSeen == "beside an empty copy" {
-				s.run(2 * time.Second)
-			}
-			for _, line := range lines {
-				s.write("a.log.1", line+"\n")
-				require.NoError(s, os.Chtimes(s.path("a.log.1"), time.Time{}, time.Now()))
-				s.run(time.Second)
-			}
-			s.remove("a.log.tmp")
-			s.expect(lines...)
-		}, ".")
 	}
 }
 
@@ -158,8 +117,34 @@ func TestFollowReadsEqualFilesBesideALeftover(t *testing.T) {
 		s.write("a.log", "")
 		s.write("a.log.tmp", "one\n")
 		s.write("a.log.1", "one\n")
-		s.follower.Close()
-		s.start(nil, false)
 		s.expect("one")
 	}, "a.log", "a.log.1")
+}
+
+func TestFollowReadsARunThatBeginsLikeTheCompressedOne(t *testing.T) {
+	onSite(t, func(s *site) {
+		const line = "2025-03-14 08:15:01 started"
+		s.write("a.log", line+"\n")
+		s.expect(line)
+		s.restart()
+		s.write("a.log.gz", gzipped(s.read("a.log")))
+		s.write("next", line+"\n"+line+" again\n")
+		s.rename("next", "a.log")
+		s.expect(line, line+" again")
+	}, "a.log")
+}
+
+func TestFollowReadsAGrowingFileThatRepeatsTheOneBefore(t *testing.T) {
+	onSite(t, func(s *site) {
+		const lines = 20
+		s.write("a.log.20250314", strings.Repeat("tick\n", lines))
+		s.run(10 * time.Second)
+		require.Len(s, s.entries, lines)
+		for range lines {
+			s.write("a.log.20250315", "tick\n")
+			require.NoError(s, os.Chtimes(s.path("a.log.20250315"), time.Time{}, time.Now()))
+			s.run(time.Second)
+		}
+		require.Greater(s, len(s.entries), lines+lines/2, "it is read before it ends")
+	}, ".")
 }
