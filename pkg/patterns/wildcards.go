@@ -55,11 +55,17 @@ func wildcardsOf(p *Pattern, m *miner.Miner, labelNames map[string]bool) []Wildc
 	})
 	if isRequest {
 		f.inPath = true
-		out = append(out, f.within(p.Path, `[^\s"]+`, func(line string) string {
+		targets := map[string]string{}
+		token := `[^\s"]+`
+		for _, line := range f.lines {
 			_, at, _ := findRequest(line, m)
-			end, _ := pathEnd(line, at, afterTarget)
-			return line[at:end]
-		})...)
+			end, next := pathEnd(line, at, afterTarget)
+			targets[line] = line[at:end]
+			if next == `\"` {
+				token = `[^\s"]*[^\s"\\]` // The backslash belongs to the quote.
+			}
+		}
+		out = append(out, f.within(p.Path, token, func(line string) string { return targets[line] })...)
 	}
 	return out
 }
