@@ -223,7 +223,7 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	case !t.isListed():
 		// The copy may have been compressed and removed since it was opened.
 		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compareOpen(c.candidate, c.file) != noMatch
-	case filepath.Ext(c.Path) == ".tmp" && c.isRotatedFrom(t.Log) && time.Since(t.found) < settleTime:
+	case filepath.Ext(c.Path) == ".tmp" && c.isRotatedFrom(t.Log) && !t.Skipped && time.Since(t.found) < settleTime:
 		// logrotate's renamecopy removes NAME.tmp when it has copied it, and one scan may have found both files.
 	case !c.isRotatedFrom(t.Log) || t.Path != t.Log && !c.content.Packed:
 		// The names do not say that this is a copy, so it waits only for a short time.

@@ -109,8 +109,8 @@ func TestFollowReadsEqualFilesBesideALeftover(t *testing.T) {
 
 	onSite(t, func(s *site) {
 		s.write("a.log.1", "same\n")
-		s.write("a.log.tmp", "same\none\n")
-		s.expect("same", "same", "one")
+		s.write("a.log.tmp", "same\n")
+		s.expect("same", "same")
 	}, ".")
 
 	onSite(t, func(s *site) {
@@ -119,6 +119,17 @@ func TestFollowReadsEqualFilesBesideALeftover(t *testing.T) {
 		s.write("a.log.1", "one\n")
 		s.expect("one")
 	}, "a.log", "a.log.1")
+}
+
+func TestFollowReadsANamedFileWhoseCopyIsSkipped(t *testing.T) {
+	onSite(t, func(s *site) {
+		s.write("a.log", "")
+		s.write("a.log.tmp", "one\n")
+		s.write("old/a.log.1", "one\n")
+		s.run(time.Second)
+		s.remove("a.log.tmp")
+		s.expect("one")
+	}, "a.log*")
 }
 
 func TestFollowReadsARunThatBeginsLikeTheCompressedOne(t *testing.T) {
