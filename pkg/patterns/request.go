@@ -114,29 +114,20 @@ func join(from, to int, pieces ...piece) string {
 // route of that path. The piece includes the byte that ends the path, so that /health does not match /health/db. A
 // query string is left to the wildcard behind the piece.
 func pathPiece(line string, start, path int) (piece, string) {
-	end, next := pathEnd(line, path, afterTarget+"?")
+	end, next := len(line), ""
+	if i := strings.IndexAny(line[path:], " \t\r\n\"?"); i >= 0 {
+		end = path + i
+		if line[end] == '"' && i > 1 && line[end-1] == '\\' {
+			end--
+		}
+		next = line[end : path+i+1]
+	}
 	route := string(logline.AppendRoute(nil, []byte(line[path:end])))
 	p := piece{from: start, to: end + len(next), text: line[start:path] + route + next}
 	if next == "?" {
 		route += next + miner.Wildcard
 	}
 	return p, route
-}
-
-// afterTarget has the bytes that end the target of a request: its path and its query string.
-const afterTarget = " \t\r\n\""
-
-// pathEnd returns the offset at which one of some bytes ends the path at an offset, and that byte with its escape.
-func pathEnd(line string, path int, stops string) (end int, next string) {
-	i := strings.IndexAny(line[path:], stops)
-	if i < 0 {
-		return len(line), ""
-	}
-	end = path + i
-	if line[end] == '"' && i > 1 && line[end-1] == '\\' {
-		end--
-	}
-	return end, line[end : path+i+1]
 }
 
 // requestFields returns the fields with the method and the path of a line in JSON or logfmt, in the order of the line.

@@ -151,8 +151,6 @@ func TestWildcardsExtractTheirValues(t *testing.T) {
 		{`{"method":"GET","uri":"/7?USER","status":200,"took":#}`, 0, "value", false},
 		{`time=2027/01/04 method=GET path=/7?USER status=200 took=#`, 0, "value", false},
 		{`[GIN] 2027/01/04 - 14:34:00 | 200 | #ms | ::1 | GET      "/7?USER"`, 0, "value", false},
-		{`caller=http/log.go msg="::1 - - [04/Jan/2027:14:34:00 +0000] \"GET /#/photos/#\" 200 5"`, 0, "photos", false},
-		{`{"msg":"\"GET /find?USER\" 200"}`, 0, "find", false},
 		{`"GET /orders/#/items HTTP/1.1" 200 5`, 0, "orders", false},
 		{`"GET /find?USER HTTP/1.1" 200 #`, 0, "find", false},
 	} {

@@ -55,17 +55,11 @@ func wildcardsOf(p *Pattern, m *miner.Miner, labelNames map[string]bool) []Wildc
 	})
 	if isRequest {
 		f.inPath = true
-		targets := map[string]string{}
-		token := `[^\s"]+`
-		for _, line := range f.lines {
+		out = append(out, f.within(p.Path, `[^\s"]+`, func(line string) string {
 			_, at, _ := findRequest(line, m)
-			end, next := pathEnd(line, at, afterTarget)
-			targets[line] = line[at:end]
-			if next == `\"` {
-				token = `[^\s"]*[^\s"\\]` // The backslash belongs to the quote.
-			}
-		}
-		out = append(out, f.within(p.Path, token, func(line string) string { return targets[line] })...)
+			path := line[at:]
+			return path[:strings.IndexAny(path+" ", " \t\r\n\"")]
+		})...)
 	}
 	return out
 }
