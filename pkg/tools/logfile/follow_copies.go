@@ -236,7 +236,7 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	defer f.keepBudget(t)
 	// If the original was removed or truncated before the comparison, the next scan moves the content to the copy.
 	if err := f.reopen(t); err != nil {
-		return errors.Is(err, errMoved)
+		return errors.Is(err, errMoved) && c.isRotatedFrom(t.Log)
 	}
 	return c.isBeginningOf(t.file) || !f.observe(t)
 }

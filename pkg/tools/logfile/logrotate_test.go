@@ -79,6 +79,20 @@ func TestFollowWhileLogrotateOvertakesAListing(t *testing.T) {
 	}
 }
 
+func TestFollowHoldsNoOtherLogForAFileThatHasMoved(t *testing.T) {
+	onSite(t, func(s *site) {
+		s.write("a.log", "same\n")
+		s.expect("same")
+		s.restart()
+		s.write("b.log", "same\nb\n")
+		rotate := sync.OnceFunc(func() { s.rename("a.log", "a.log.1") })
+		s.follower.cfg.Ignore = func(string) bool { rotate(); return false }
+		s.run(PollInterval)
+		s.rename("b.log", "b.log.1")
+		s.expect("same", "b")
+	}, "*.log")
+}
+
 func TestFollowKnowsACopyThatIsRemovedAfterItWasOpened(t *testing.T) {
 	onSite(t, func(s *site) {
 		s.write("a.log", "one\n")
