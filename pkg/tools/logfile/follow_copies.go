@@ -3,7 +3,6 @@ package logfile
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"io"
 	"math"
 	"os"
@@ -234,11 +233,8 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 		return false // Files that were found together may be equal by chance. An original would have gone by now.
 	}
 	defer f.keepBudget(t)
-	// If the original was removed or truncated before the comparison, the next scan moves the content to the copy.
-	if err := f.reopen(t); err != nil {
-		return errors.Is(err, errMoved) && c.isRotatedFrom(t.Log)
-	}
-	return c.isBeginningOf(t.file) || !f.observe(t)
+	// If the original was truncated before the comparison, the next scan moves the content to the copy.
+	return f.reopen(t) == nil && (c.isBeginningOf(t.file) || !f.observe(t))
 }
 
 // mayBeCopying reports whether a file has appeared after a content, and so lately that it may be a copy in the making.

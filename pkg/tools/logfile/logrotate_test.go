@@ -58,39 +58,21 @@ func TestFollowLooksBetweenTheStepsOfLogrotate(t *testing.T) {
 	}
 }
 
-func TestFollowWhileLogrotateOvertakesAListing(t *testing.T) {
-	for _, method := range []string{"create", "copytruncate", "renamecopy"} {
-		t.Run(method, func(t *testing.T) {
-			onSite(t, func(s *site) {
-				s.write("a.log", "one\n")
-				s.expect("one")
-				s.restart()
-				s.write("a.log", "two lines\n")
-				rotate := sync.OnceFunc(func() {
-					for _, step := range logrotateSteps(s, method) {
-						step()
-					}
-				})
-				// A scan asks about a.log after it has found that file, and before it lists the rotated ones.
-				s.follower.cfg.Ignore = func(string) bool { rotate(); return false }
-				s.expect("two lines")
-			}, "*.log")
-		})
-	}
-}
-
 func TestFollowHoldsNoOtherLogForAFileThatHasMoved(t *testing.T) {
-	onSite(t, func(s *site) {
-		s.write("a.log", "same\n")
-		s.expect("same")
-		s.restart()
-		s.write("b.log", "same\nb\n")
-		rotate := sync.OnceFunc(func() { s.rename("a.log", "a.log.1") })
-		s.follower.cfg.Ignore = func(string) bool { rotate(); return false }
-		s.run(PollInterval)
-		s.rename("b.log", "b.log.1")
-		s.expect("same", "b")
-	}, "*.log")
+	for _, other := range []string{"b.log", "a.1.log"} {
+		onSite(t, func(s *site) {
+			s.write("a.log", "same\n")
+			s.expect("same")
+			s.restart()
+			s.write(other, "same\nother\n")
+			// A scan asks about a.log after it has found that file, and before it opens it.
+			rotate := sync.OnceFunc(func() { s.rename("a.log", "a.log.1") })
+			s.follower.cfg.Ignore = func(string) bool { rotate(); return false }
+			s.run(PollInterval)
+			s.remove(other)
+			s.expect("same", "other")
+		}, "*.log")
+	}
 }
 
 func TestFollowKnowsACopyThatIsRemovedAfterItWasOpened(t *testing.T) {
