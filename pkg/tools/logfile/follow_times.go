@@ -81,10 +81,12 @@ func (o *otherTies) next(at int64) (number int64) {
 func (t *followed) tiesOfOthers(files []*followed, at int64) *otherTies {
 	others := &otherTies{}
 	first := cmp.Or(t.Ties.First, at)
+	// The next file may begin with the same line and time by chance if this one was rotated within its first second.
+	shortLived := time.Duration(t.Content.Modified-first).Abs() < time.Second
 	for _, other := range files {
 		// A file that goes back to the first line and time of another file repeats that file, and needs its numbers.
 		repeated := other.Content.Head == t.Content.Head && other.Ties.First == first && other.Time > first
-		if other == t || repeated {
+		if other == t || repeated && !shortLived {
 			continue
 		}
 		others.files = append(others.files, &other.Ties)
