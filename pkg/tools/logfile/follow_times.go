@@ -81,18 +81,27 @@ func (o *otherTies) next(at int64) (number int64) {
 func (t *followed) tiesOfOthers(files []*followed, at int64) *otherTies {
 	others := &otherTies{}
 	first := cmp.Or(t.Ties.First, at)
-	// The next file may begin with the same line and time by chance if this one was rotated within its first second.
-	shortLived := time.Duration(t.Content.Modified-first).Abs() < time.Second
 	for _, other := range files {
 		// A file that goes back to the first line and time of another file repeats that file, and needs its numbers.
 		repeated := other.Content.Head == t.Content.Head && other.Ties.First == first && other.Time > first
-		if other == t || repeated && !shortLived {
+		if other == t || repeated && !t.beginsAlikeByChance(other, first) {
 			continue
 		}
 		others.files = append(others.files, &other.Ties)
 		others.newest = max(others.newest, other.Ties.newest())
 	}
 	return others
+}
+
+// beginsAlikeByChance reports whether the content is no copy or edit of a file with its first line and time. That
+// happens if a log's times are whole seconds, and a file is rotated within the second in which it begins.
+func (t *followed) beginsAlikeByChance(other *followed, first int64) bool {
+	shortLived := time.Duration(t.Content.Modified-first).Abs() < time.Second
+	if first%int64(time.Second) != 0 || !shortLived || other.file == nil {
+		return false
+	}
+	isCopy, _ := t.Content.isIn(other.file) // In doubt, no line is dropped.
+	return !isCopy
 }
 
 // rehearsalSize is the number of bytes at the end of a log's skipped files that are rehearsed.

@@ -18,14 +18,16 @@ func (s *site) writeAt(at time.Time, name string, lines ...string) {
 	require.NoError(s, os.Chtimes(s.path(name), at, at))
 }
 
-// stored runs for ten seconds, and returns the lines that a store keeps: one of those with equal texts and timestamps.
+// stored runs for ten seconds, and returns the last word of each line that a store keeps: one of those with equal texts
+// and timestamps.
 func (s *site) stored() (lines []string) {
 	s.run(10 * time.Second)
 	seen := map[string]bool{}
 	for _, e := range s.entries {
 		if key := fmt.Sprint(e.Time+e.Tie, string(e.Text)); !seen[key] {
 			seen[key] = true
-			lines = append(lines, string(e.Text[len(time.DateTime)+1:]))
+			words := strings.Fields(string(e.Text))
+			lines = append(lines, words[len(words)-1])
 		}
 	}
 	return lines
@@ -83,5 +85,35 @@ func TestFollowRepeatsNoLineOfAnEditedLog(t *testing.T) {
 		_, err = program.WriteString(time.Now().UTC().Format(time.DateTime) + " later\n")
 		require.NoError(s, err)
 		require.ElementsMatch(s, strings.Fields("same same secret masked later"), s.stored())
+	}, "a.log")
+}
+
+func TestFollowRepeatsNoLineOfAShortJobWhoseLogIsEdited(t *testing.T) {
+	onSite(t, func(s *site) {
+		at := time.Now().Add(100 * time.Millisecond)
+		write := func(name, word string) {
+			const layout = time.DateTime + ".000"
+			end := at.Add(300 * time.Millisecond)
+			s.write(name, at.UTC().Format(layout)+" begin\n"+end.UTC().Format(layout)+" "+word+"\n")
+			require.NoError(s, os.Chtimes(s.path(name), end, end))
+		}
+		write("a.log", "secret")
+		s.run(2 * time.Second)
+		write(".part", "masked")
+		s.rename(".part", "a.log")
+		require.Equal(s, strings.Fields("begin secret masked"), s.stored())
+	}, "a.log")
+}
+
+func TestFollowRepeatsNoLineOfACopyFromTheFirstSecond(t *testing.T) {
+	onSite(t, func(s *site) {
+		at := time.Now()
+		s.writeAt(at, "a.log", "begin", "copied")
+		s.run(2 * time.Second)
+		s.writeAt(at, "a.log.20000101", "begin", "copied")
+		s.writeAt(at.Add(2*time.Second), "a.log", "last")
+		s.run(10 * time.Second)
+		s.rename("a.log", "a.log.1")
+		require.Equal(s, strings.Fields("begin copied last"), s.stored())
 	}, "a.log")
 }
