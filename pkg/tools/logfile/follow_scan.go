@@ -219,7 +219,7 @@ func (f *Follower) order(from int) {
 	}
 	var rotated, current []*followed
 	for _, t := range f.files {
-		if t.isListed() && t.Path == t.Log {
+		if t.isCurrent() {
 			current = append(current, t)
 		} else {
 			rotated = append(rotated, t)

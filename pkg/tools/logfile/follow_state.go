@@ -121,6 +121,9 @@ func (t *followed) isListed() bool   { return t.location == listed }
 func (t *followed) isVerified() bool { return t.condition != unverified }
 func (t *followed) isCaughtUp() bool { return t.progress != behind }
 
+// isCurrent reports whether the content is in the file that has not been rotated.
+func (t *followed) isCurrent() bool { return t.isListed() && t.Path == t.Log }
+
 // isReachable reports whether bytes of the content can still be had: by its path, its open file or its reader's buffer.
 func (t *followed) isReachable() bool { return t.isListed() || t.file != nil || t.reader != nil }
 

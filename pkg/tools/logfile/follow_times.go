@@ -96,8 +96,9 @@ func (t *followed) tiesOfOthers(files []*followed, at int64) *otherTies {
 // beginsAlikeByChance reports whether the content is no copy or edit of a file with its first line and time. That
 // happens if a log's times are whole seconds, and a file is rotated within the second in which it begins.
 func (t *followed) beginsAlikeByChance(other *followed, first int64) bool {
-	shortLived := time.Duration(t.Content.Modified-first).Abs() < time.Second
-	if first%int64(time.Second) != 0 || !shortLived || other.file == nil {
+	wholeSeconds := first%int64(time.Second) == 0 && other.Time%int64(time.Second) == 0
+	rotatedAtOnce := !t.isCurrent() && time.Duration(t.Content.Modified-first).Abs() < time.Second
+	if !wholeSeconds || !rotatedAtOnce || other.file == nil {
 		return false
 	}
 	isCopy, _ := t.Content.isIn(other.file) // In doubt, no line is dropped.

@@ -88,21 +88,39 @@ func TestFollowRepeatsNoLineOfAnEditedLog(t *testing.T) {
 	}, "a.log")
 }
 
-func TestFollowRepeatsNoLineOfAShortJobWhoseLogIsEdited(t *testing.T) {
-	onSite(t, func(s *site) {
-		at := time.Now().Add(100 * time.Millisecond)
-		write := func(name, word string) {
-			const layout = time.DateTime + ".000"
-			end := at.Add(300 * time.Millisecond)
-			s.write(name, at.UTC().Format(layout)+" begin\n"+end.UTC().Format(layout)+" "+word+"\n")
-			require.NoError(s, os.Chtimes(s.path(name), end, end))
-		}
-		write("a.log", "secret")
-		s.run(2 * time.Second)
-		write(".part", "masked")
-		s.rename(".part", "a.log")
-		require.Equal(s, strings.Fields("begin secret masked"), s.stored())
-	}, "a.log")
+func TestFollowRepeatsNoLineOfAnEditedFile(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		file string
+		// The times of the lines and of the edit count from a whole second.
+		first, last, edit time.Duration
+	}{
+		"a short job":                     {"a.log", 100 * ms, 400 * ms, 400 * ms},
+		"a daemon's first second":         {"a.log", 0, time.Second, 300 * ms},
+		"a dated file":                    {"a.log.20000101", 0, time.Second, time.Second},
+		"a job that begins on a second":   {"a.log.20000101", 0, 400 * ms, 400 * ms},
+		"a job that finishes on a second": {"a.log.20000101", 600 * ms, time.Second, time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onSite(t, func(s *site) {
+				s.run(time.Second)
+				at := time.Now().UTC()
+				line := func(after time.Duration, word string) string {
+					return at.Add(after).Format(time.DateTime+".000 ") + word + "\n"
+				}
+				s.write(c.file, line(c.first, "begin")+line(c.first, "secret")+line(c.last, "last"))
+				require.NoError(s, os.Chtimes(s.path(c.file), at, at.Add(c.last)))
+				s.run(2 * time.Second)
+				s.write(".part", line(c.first, "begin")+line(c.first, "masked"))
+				if c.last <= c.edit {
+					s.write(".part", line(c.last, "last"))
+				}
+				require.NoError(s, os.Chtimes(s.path(".part"), at, at.Add(c.edit)))
+				s.rename(".part", c.file)
+				require.Equal(s, strings.Fields("begin secret last masked"), s.stored())
+			}, "a.log*")
+		})
+	}
 }
 
 func TestFollowRepeatsNoLineOfACopyFromTheFirstSecond(t *testing.T) {
