@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/internal/unicode15"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/ruler/rules"
 )
@@ -54,9 +55,7 @@ func (l *loaded) fingerprints() (map[string]string, error) {
 				texts = append(texts, string(text))
 			}
 			slices.Sort(texts)
-			if _, err := fmt.Fprintf(h, "%q %q\n", namespace, texts); err != nil {
-				return nil, err
-			}
+			h.Write([]byte(unicode15.Escape(fmt.Sprintf("%q %q\n", namespace, texts))))
 		}
 		out[id] = hex.EncodeToString(h.Sum(nil)[:16])
 	}

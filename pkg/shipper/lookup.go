@@ -390,7 +390,8 @@ func (s scope) selectSpans(ctx context.Context, tenant string, sel logql.Selecti
 	if err != nil {
 		return nil, err
 	}
-	return mergeLeased(ctx, lists)
+	merged, err := mergeLeased(ctx, lists)
+	return schema.JoinIDs(merged), err
 }
 
 // series returns the matching streams that have chunks which overlap the milliseconds [from, through], with these

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"logstore/internal/jsonscan"
+	"logstore/internal/unicode15"
 )
 
 // pair is a key with its value, by their offsets in a line.
@@ -369,7 +370,8 @@ var keyBytes = func() (t [256]bool) {
 	return t
 }()
 
-// keyEnd returns the end of the key that begins at b[i]. A key may be written in any script.
+// keyEnd returns the end of the key that begins at b[i]. A key may be written in any script of Unicode 15: levels
+// and outlines are stored, so they must not change with the version of Go.
 func keyEnd(b []byte, i int) int {
 	for i < len(b) {
 		if keyBytes[b[i]] {
@@ -380,7 +382,7 @@ func keyEnd(b []byte, i int) int {
 			break
 		}
 		r, size := utf8.DecodeRune(b[i:])
-		if !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) {
+		if !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) || !unicode15.Has(r) {
 			break
 		}
 		i += size

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/unicode15"
 	"logstore/pkg/model"
 )
 
@@ -113,7 +114,7 @@ func TestSeriesID(t *testing.T) {
 	f("mPOPEtsiGoz4ynqt/c11mwHVLrTrs+7bstl+koBcaWA")
 
 	require.Equal(t, `logs{a="x\x7fy", b="a\u00a0b", c="Zürich 🚀", d="\"\\\n"}`, string(appendMetric(nil, labels.FromStrings(
-		"a", "x\x7fy", "b", "a\u00a0b", "c", "Zürich 🚀", "d", "\"\\\n"))))
+		"a", "x\x7fy", "b", "a\u00a0b", "c", "Zürich 🚀", "d", "\"\\\n"), unicode15.Quote)))
 	id, ok := ParseSeriesID([]byte("CmVCYIpmQpLkN4u+JtMnTucPDIGeWGmQ3VBoaMJyOcs"))
 	require.True(t, ok)
 	require.Equal(t, uint32(3), id.Shard(16))

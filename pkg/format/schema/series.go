@@ -3,10 +3,12 @@ package schema
 import (
 	"crypto/sha256"
 	"encoding/base64"
-	"strconv"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/unicode15"
 )
 
 // metricLabel is the label with which Loki indexes every stream as "logs". Streams in memory do not have it.
@@ -39,11 +41,45 @@ func ParseSeriesID(text []byte) (id SeriesID, ok bool) {
 // SeriesIDOf returns the id of a label set.
 func SeriesIDOf(lbls labels.Labels) SeriesID {
 	var scratch [512]byte
-	return hashText(appendMetric(scratch[:0], lbls))
+	return hashText(appendMetric(scratch[:0], lbls, unicode15.Quote))
+}
+
+// SeriesIDsOf returns the ids under which an index may have a label set, that of SeriesIDOf first. Loki and release
+// 0.15.0 quote values by the Unicode of the Go that they were built with.
+func SeriesIDsOf(lbls labels.Labels) []SeriesID {
+	if hasOneID(lbls) {
+		return []SeriesID{SeriesIDOf(lbls)}
+	}
+	return slices.Compact([]SeriesID{SeriesIDOf(lbls), hashText(appendMetric(nil, lbls, unicode15.Quote17))})
+}
+
+// hasOneID reports whether all versions of Go quote the values of a label set alike.
+func hasOneID(lbls labels.Labels) bool {
+	isAlike := true
+	lbls.Range(func(l labels.Label) { isAlike = isAlike && unicode15.HasAll(l.Value) })
+	return isAlike
+}
+
+// JoinIDs gives each series of a list the id of SeriesIDOf, and merges those that an index has under several ids. The
+// list is like those of MergeSeries.
+func JoinIDs(list []Series) []Series {
+	var lists [][]Series
+	list = slices.DeleteFunc(list, func(s Series) bool {
+		if hasOneID(s.Labels) {
+			return false
+		}
+		s.ID = SeriesIDOf(s.Labels)
+		lists = append(lists, []Series{s})
+		return true
+	})
+	if len(lists) == 0 {
+		return list
+	}
+	return MergeSeries(append(lists, list)...)
 }
 
 // appendMetric appends the labels in the form that is hashed: logs{a="1", b="2"}.
-func appendMetric(dst []byte, lbls labels.Labels) []byte {
+func appendMetric(dst []byte, lbls labels.Labels, quote func(string) string) []byte {
 	dst = append(dst, metricName...)
 	n := 0
 	lbls.Range(func(l labels.Label) {
@@ -58,7 +94,7 @@ func appendMetric(dst []byte, lbls labels.Labels) []byte {
 		n++
 		dst = append(dst, l.Name...)
 		dst = append(dst, '=')
-		dst = appendQuoted(dst, l.Value)
+		dst = appendQuoted(dst, l.Value, quote)
 	})
 	if n > 0 {
 		dst = append(dst, '}')
@@ -66,11 +102,11 @@ func appendMetric(dst []byte, lbls labels.Labels) []byte {
 	return dst
 }
 
-// appendQuoted is strconv.AppendQuote, but copies a value that needs no escaping in one piece.
-func appendQuoted(dst []byte, value string) []byte {
+// appendQuoted appends the result of quote, but copies a value that needs no escaping in one piece.
+func appendQuoted(dst []byte, value string, quote func(string) string) []byte {
 	for i := range len(value) {
 		if c := value[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return strconv.AppendQuote(dst, value)
+			return append(dst, quote(value)...)
 		}
 	}
 	return append(append(append(dst, '"'), value...), '"')

@@ -50,6 +50,6 @@ func FuzzSeriesRowParser(f *testing.F) {
 func TestQuotingAgainstPlain(t *testing.T) {
 	for b := range 256 {
 		value := string([]byte{'a', byte(b), 'z'})
-		require.Equal(t, strconv.Quote(value), string(appendQuoted(nil, value)))
+		require.Equal(t, strconv.Quote(value), string(appendQuoted(nil, value, strconv.Quote)))
 	}
 }

@@ -148,9 +148,11 @@ func (p *probeBuilder) word(word []byte, begins, ends bool) {
 		}
 	})
 	eachHexGram(word, func(key uint64) { p.found.add(rankHexGram, kindGram, key) })
-	eachRuneGramKey(word, func(key uint64) {
-		p.found = append(p.found, rankedTerm{term{key: key, kind: kindGram, runeGram: true}, rankRuneGram})
-	})
+	for part := range stableParts(word) {
+		eachRuneGramKey(part, func(key uint64) {
+			p.found = append(p.found, rankedTerm{term{key: key, kind: kindGram, runeGram: true}, rankRuneGram})
+		})
+	}
 	eachNumber(word, func(from, to int) { p.number(word[from:to], begins || from > 0, ends || to < len(word)) })
 	digits, only := shape(word)
 	switch {

@@ -8,6 +8,8 @@ import (
 	"unicode"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/unicode15"
 )
 
 // inputOfLines returns a block with one line in each nanosecond.
@@ -62,10 +64,40 @@ func TestRuneGramsRuleOutNoSubstring(t *testing.T) {
 
 func TestFoldRune(t *testing.T) {
 	for r := range rune(0x20000) {
-		if foldRune(r) != leastFold(r) {
-			t.Fatalf("%U is folded to %U instead of %U", r, foldRune(r), leastFold(r))
+		want, wantStable := unicode15.Fold(r)
+		if got, isStable := foldRune(r); got != want || isStable != wantStable {
+			t.Fatalf("%U is folded to %U, %t instead of %U, %t", r, got, isStable, want, wantStable)
 		}
 	}
+}
+
+func TestRuneGramsAreThoseOfUnicode15(t *testing.T) {
+	var grams []uint64
+	eachRuneGram([]byte("\ufb06ation"), runeGramBytes, func(gram uint64) { grams = append(grams, gram) })
+	require.Equal(t, []uint64{0xefac86_41_54, 0x41_54_49_4f_4e}, grams)
+}
+
+// A filter that was folded by a later Unicode has the grams of the rune's partner, as it has here.
+func TestRunesThatFoldDifferentlyRuleOutNoLine(t *testing.T) {
+	pairs := 0
+	for r := range rune(0x20000) {
+		if _, isStable := foldRune(r); isStable {
+			continue
+		}
+		pairs++
+		word, partner := "πρωτε"+string(r)+"νη", "πρωτε"+string(unicode.SimpleFold(r))+"νη"
+		for _, b := range []Block{filterOfLines(word), filterOfLines(partner)} {
+			require.True(t, b.MayContain([]Predicate{{Text(word, false)}}), "%U", r)
+			require.True(t, b.MayContain([]Predicate{{Text(word, true)}}), "%U", r)
+			require.False(t, b.MayContain([]Predicate{{Text("σφάλμα"+string(r), false)}}), "the other grams count")
+		}
+
+		// Without a mark, a vocabulary that lacks rare runs says nothing about a word.
+		test := testFor(string(r)+"a"+string(r), false)
+		require.Empty(t, test.byMark, "%U", r)
+	}
+	require.GreaterOrEqual(t, pairs, 2*58)
+	require.Empty(t, RunsOf("\u1fd3", true), "its partner is too short for a run")
 }
 
 // A long number sets the bit of a profile of version 5 that now promises rune grams.

@@ -80,7 +80,7 @@ func RunsOf(text string, fold bool) (runs []string) {
 			// The same letters in another case may have fewer bytes, too few for a run.
 			shortest = 0
 			for _, r := range string(run) {
-				shortest += utf8.RuneLen(foldRune(r))
+				shortest += utf8.RuneLen(leastFold(r))
 			}
 		}
 		if shortest >= minWord {

@@ -47,7 +47,9 @@ func (t *WordTest) Require(needles []Needle, negate bool) bool {
 	for _, n := range needles {
 		bit := uint64(1) << len(t.needles)
 		clause.needles |= bit
-		eachPossibleMark([]byte(n.Text), func(mark uint64) { t.byMark[mark] |= bit })
+		for part := range stableParts([]byte(n.Text)) {
+			eachPossibleMark(part, func(mark uint64) { t.byMark[mark] |= bit })
+		}
 		t.needles = append(t.needles, n)
 	}
 	t.clauses = append(t.clauses, clause)

@@ -3,7 +3,6 @@ package wire
 import (
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/util/strutil"
 
 	"logstore/internal/truncate"
+	"logstore/internal/unicode15"
 )
 
 // LabelError is the error for a label set that cannot be parsed. Its text is Loki's, since clients show it: Loki uses
@@ -114,12 +114,12 @@ func AppendLabels(dst []byte, set []labels.Label) []byte {
 	return append(dst, '}')
 }
 
-// appendQuoted is strconv.AppendQuote, which is slow for the usual value that needs no escape. It also escapes U+FFFD,
+// appendQuoted appends unicode15.Quote, which is slow for the usual value that needs no escape. It also escapes U+FFFD,
 // without which a peer of an earlier release would refuse the whole batch.
 func appendQuoted(dst []byte, value string) []byte {
 	for i := range len(value) {
 		if c := value[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return append(dst, strings.ReplaceAll(strconv.Quote(value), replacement, `\ufffd`)...)
+			return append(dst, strings.ReplaceAll(unicode15.Quote(value), replacement, `\ufffd`)...)
 		}
 	}
 	return append(append(append(dst, '"'), value...), '"')

@@ -127,7 +127,7 @@ func NewEvaluator(g Group, opts Options) *Evaluator {
 		}
 		st.offered = alerts{}
 		name := g.nameOf(&r)
-		st.id = ruleID{Key: fmt.Sprintf("%s %d", name, namesakes[name]), Expr: st.query}
+		st.id = ruleID{Key: fmt.Sprintf("%s %d", name, namesakes[name]), Expr: st.query}.frozen()
 		namesakes[name]++
 		e.rules = append(e.rules, st)
 		if r.Alert != "" {

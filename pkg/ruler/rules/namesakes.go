@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/unicode15"
 )
 
 // Rules with the same type, name and labels are namesakes, such as one rule for each service. They may make the same
@@ -26,6 +28,12 @@ type ruleID struct {
 // name returns the part of the key that namesakes share.
 func (id ruleID) name() string { return id.Key[:max(0, strings.LastIndexByte(id.Key, ' '))] }
 
+// frozen returns the ID with its strings quoted by Unicode 15, whichever version of Go has quoted them.
+func (id ruleID) frozen() ruleID {
+	labelsAt := max(0, strings.Index(id.Key, " {"))
+	return ruleID{Key: id.Key[:labelsAt] + unicode15.Escape(id.Key[labelsAt:]), Expr: unicode15.Escape(id.Expr)}
+}
+
 // labelsOf returns the labels of a rule, with those that the group adds.
 func (g *Group) labelsOf(r *Rule) map[string]string {
 	set := map[string]string{}
@@ -36,7 +44,8 @@ func (g *Group) labelsOf(r *Rule) map[string]string {
 
 // nameOf returns the type, name and labels of a rule.
 func (g *Group) nameOf(r *Rule) string {
-	return strconv.FormatBool(r.Alert != "") + " " + r.Name() + " " + labels.FromMap(g.labelsOf(r)).String()
+	key := strconv.FormatBool(r.Alert != "") + " " + r.Name() + " " + labels.FromMap(g.labelsOf(r)).String()
+	return ruleID{Key: key}.frozen().Key
 }
 
 func (st *ruleState) hasNamesakeIn(g *Group) bool {

@@ -246,3 +246,24 @@ func TestManyNamesakesThatDifferOnlyInTheirFilters(t *testing.T) {
 		require.Len(t, w.changes, 1, shape)
 	}
 }
+
+// Go 1.26 escapes U+1FAE9 in the labels and the expression of a rule's ID, and Go 1.27 does not.
+func TestStateIsFoundWhicheverGoHasQuotedIt(t *testing.T) {
+	const rare, escaped = "\U0001fae9", `\\U0001fae9`
+	g := namesakesOf("shop|" + rare + ">0")
+	g.Rules[0].Alert, g.Rules[0].Labels = "A"+rare, map[string]string{"room": rare}
+	w := watch(t, g, 0)
+	w.evaluate(epoch.Add(-3*time.Minute), onlyShopFails)
+	w.evaluate(epoch.Add(-time.Minute), onlyShopFails)
+	saved := jsonOf(t, w.e.Snapshot())
+	require.Contains(t, saved, `"key":"true A`+rare+` {room=\"`+escaped+`\"} 0"`)
+	require.Contains(t, saved, `shop|`+escaped)
+
+	for _, text := range []string{saved, strings.ReplaceAll(saved, escaped, rare)} {
+		var s Snapshot
+		require.NoError(t, json.Unmarshal([]byte(text), &s))
+		e := watch(t, g, 0).e
+		e.Restore(s, epoch)
+		require.Equal(t, "firing", e.Status("").Rules[0].State)
+	}
+}

@@ -164,7 +164,7 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 	defer e.mu.Unlock()
 	var former []ruleID
 	for i := range s.Rules {
-		former = append(former, s.Rules[i].ruleID)
+		former = append(former, s.Rules[i].frozen())
 	}
 	e.last = s.Last
 	for i, next := range e.successions(former) {

@@ -359,28 +359,30 @@ func (c *checker) indexed(o *Object, young bool) (out []schema.DayRange, leaving
 // rowsOf reports a problem if rows are missing in a day whose table references the chunk.
 func (c *checker) rowsOf(name schema.ChunkName, lbls labels.Labels, span schema.DayRange) {
 	p := &c.b.Periods[span.Period]
-	table, id := p.Table(span.Day), schema.SeriesIDOf(lbls)
-	if has(c.hashes.rows, hashOf(table, tsdbRow(id, name.Key()))) {
-		return
-	}
-	var rows schema.RowBuffer
-	p.AppendSeries(&rows, name.Tenant, span.Day, id, lbls)
-	p.AppendChunk(&rows, span, id, name)
-	missing, example := 0, ""
-	for _, r := range rows.Rows {
-		if !has(c.hashes.rows, hashOf(table, string(r.Key))) {
-			missing++
-			example = string(r.Key)
+	table := p.Table(span.Day)
+	var missing []schema.Row
+	var all int
+	for i, id := range schema.SeriesIDsOf(lbls) {
+		if has(c.hashes.rows, hashOf(table, tsdbRow(id, name.Key()))) {
+			return
+		}
+		var rows schema.RowBuffer
+		p.AppendSeries(&rows, name.Tenant, span.Day, id, lbls)
+		p.AppendChunk(&rows, span, id, name)
+		all = len(rows.Rows)
+		absent := slices.DeleteFunc(rows.Rows, func(r schema.Row) bool { return has(c.hashes.rows, hashOf(table, string(r.Key))) })
+		if i == 0 || len(absent) < len(missing) {
+			missing = absent
 		}
 	}
 	switch {
-	case missing == 0:
+	case len(missing) == 0:
 	case p.Store == schema.StoreTSDB:
 		c.problem(Problem{Kind: MissingRows, Key: name.Key(), Table: table, Detail: "it is named for other labels than the chunk's, " + lbls.String()})
 	default:
 		c.problem(Problem{
 			Kind: MissingRows, Key: name.Key(), Table: table,
-			Detail: fmt.Sprintf("%d of %d rows, such as %q", missing, len(rows.Rows), example),
+			Detail: fmt.Sprintf("%d of %d rows, such as %q", len(missing), all, missing[len(missing)-1].Key),
 		})
 	}
 }
