@@ -1,14 +1,18 @@
 package skipstore_test
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
@@ -20,7 +24,11 @@ import (
 )
 
 // tracedEntry has the IDs of an entry: two in its line, and one in its metadata.
-type tracedEntry struct{ uuid, order, trace string }
+type tracedEntry struct {
+	uuid, order, trace string
+	// chunks are all chunks that are stored.
+	chunks []model.ChunkRef
+}
 
 // newTraced stores 80 chunks of entries with IDs, whose skip indexes are in two bundles that overlap in time.
 // It returns the IDs of one entry.
@@ -32,6 +40,7 @@ func newTraced(t *testing.T) (d *described, wanted tracedEntry, bundles []skipst
 	hex := func() string { return fmt.Sprintf("a%015x%016x", rnd.Uint64()>>4, rnd.Uint64()) }
 
 	var refs [2][]model.ChunkRef
+	var all []model.ChunkRef
 	for n := range 80 {
 		b := chunk.NewBuilder(chunk.Version4)
 		for i := range 400 {
@@ -50,8 +59,9 @@ func newTraced(t *testing.T) (d *described, wanted tracedEntry, bundles []skipst
 		object, ref, err := chunk.Marshal(c, chunk.Options{Encoding: compress.Snappy, Version4: true})
 		require.NoError(t, err)
 		require.NoError(t, d.store.PutChunk(d.ctx, ref, object, stream))
-		refs[n%2] = append(refs[n%2], ref)
+		refs[n%2], all = append(refs[n%2], ref), append(all, ref)
 	}
+	wanted.chunks = all
 	// A bundle without these chunks would only be read ahead, or not if the query ends first.
 	require.NoError(t, d.List(d.ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
 		return d.Delete(d.ctx, o.Key)
@@ -132,6 +142,40 @@ func searchForAnIDSiftsBundles(t *testing.T) {
 	require.Contains(t, run(searches[0]), wanted.order)
 	require.Equal(t, 2.0, d.metric("logstore_store_skipindex_bundle_failures_total"))
 	require.LessOrEqual(t, d.Whole, 3, "chunks that were read")
+}
+
+// preempted is a context that holds up its goroutine whenever that asks for the error, as a busy machine may.
+type preempted struct{ context.Context }
+
+func (c preempted) Err() error {
+	time.Sleep(time.Second)
+	return c.Context.Err()
+}
+
+// However far the sifting of its bundle has come, a chunk that is left must not be read with the whole bundle.
+func TestChunkThatIsLeftWaitsForItsBundle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const member = 57
+		d, wanted, _ := newTraced(t)
+		search := skipindex.SeekIDs([]skipindex.Predicate{{skipindex.Pair("trace_id", wanted.trace)}})
+		for wait := time.Second / 2; wait < 15*time.Second; wait += time.Second {
+			d.open()
+			s, batch := d.store.SkipIndexes(), skipstore.NewQueryBatch(slices.Values(wanted.chunks))
+			s.SiftFrom(16 << 10)
+			go s.Sift(preempted{d.ctx}, wanted.chunks[1], 1, search, skipindex.Filters, batch)
+			time.Sleep(wait)
+
+			_, isRuledOut := s.Sift(d.ctx, wanted.chunks[member], member, search, skipindex.Filters, batch)
+			require.False(t, isRuledOut)
+			var pins mapped.Pins
+			index, err := s.Read(d.ctx, &pins, wanted.chunks[member], skipindex.Filters, batch)
+			require.NoError(t, err)
+			require.NotNil(t, index)
+			pins.Release()
+			synctest.Sleep(time.Hour)
+			require.Less(t, d.metric("logstore_store_skipindex_bundle_bytes_total"), 80e3, wait)
+		}
+	})
 }
 
 // TestKeyOfABundleWithIDs also requires that the key has no further dash, which earlier releases would not parse.
