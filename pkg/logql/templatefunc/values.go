@@ -2,7 +2,7 @@ package templatefunc
 
 import (
 	"cmp"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -54,36 +54,61 @@ func (w written) Format(s fmt.State, verb rune) {
 
 // readJSON decodes a document whose numbers print as they are written; only a zero is always 0.
 func readJSON(s string) (any, error) {
-	d := json.NewDecoder(strings.NewReader(s))
-	d.UseNumber()
-	var v any
-	if err := d.Decode(&v); err != nil {
+	d := jsontext.NewDecoder(strings.NewReader(s), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	v, err := readValue(d)
+	if err != nil {
 		return nil, err
 	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+	if _, err := d.ReadToken(); !errors.Is(err, io.EOF) {
 		return nil, errors.New("unexpected data after the JSON document")
 	}
-	return withNumbers(v), nil
+	return v, nil
 }
 
-// withNumbers replaces the numbers of a document by those of templates.
-func withNumbers(v any) any {
-	switch v := v.(type) {
-	case json.Number:
-		if f, err := v.Float64(); err == nil && (f == 0 || number(f).String() == v.String()) {
-			return number(f)
-		}
-		return written(v)
-	case []any:
-		for i := range v {
-			v[i] = withNumbers(v[i])
-		}
-	case map[string]any:
-		for k := range v {
-			v[k] = withNumbers(v[k])
-		}
+// readValue decodes the next value with the numbers of templates. The decoder bounds the depth. Package json would
+// need UseNumber, with which it decodes by reflection.
+func readValue(d *jsontext.Decoder) (any, error) {
+	token, err := d.ReadToken()
+	if err != nil {
+		return nil, err
 	}
-	return v
+	switch token.Kind() {
+	case '"':
+		return token.String(), nil
+	case 't', 'f':
+		return token.Bool(), nil
+	case '0':
+		digits := token.String()
+		if f, err := strconv.ParseFloat(digits, 64); err == nil && (f == 0 || number(f).String() == digits) {
+			return number(f), nil
+		}
+		return written(digits), nil
+	case '[':
+		list := []any{}
+		for d.PeekKind() != ']' {
+			v, err := readValue(d)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, v)
+		}
+		_, err = d.ReadToken()
+		return list, err
+	case '{':
+		members := map[string]any{}
+		for d.PeekKind() != '}' {
+			if token, err = d.ReadToken(); err != nil {
+				return nil, err
+			}
+			name := token.String()
+			if members[name], err = readValue(d); err != nil {
+				return nil, err
+			}
+		}
+		_, err = d.ReadToken()
+		return members, err
+	}
+	return nil, nil
 }
 
 // comparisons stand in place of those of text/template where there are numbers of fromJson: a number is one, whether it
