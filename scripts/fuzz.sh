@@ -28,11 +28,8 @@ run() {
 	"$work/$(basename "$1").test" -test.paniconexit0 -test.timeout 10m -test.run '^$' -test.parallel 1 -test.fuzz "^$2\$" -test.fuzztime "$duration" \
 		-test.fuzzcachedir "$found/$1" >"$(log "$@")" 2>&1 && grep -q '^fuzz: elapsed' "$(log "$@")"
 }
-# Before Go 1.27, a race in the fuzzer sometimes reports the end of -fuzztime as a failure (https://go.dev/issue/75804). The run has then
-# used all of its time, and this bare message is its only finding.
-outOfTime() { [[ $(grep -v '^fuzz: ' "$(log "$@")" | sed 's/ (.*s)$//') == "--- FAIL: $2"$'\n    context deadline exceeded\nFAIL' ]]; }
 fuzz() {
-	if (run "$@") || outOfTime "$@"; then
+	if (run "$@"); then
 		echo "fuzz ./$1 $2"
 	else
 		printf 'fuzz ./%s %s failed:\n%s\n' "$1" "$2" "$(cat "$(log "$@")")"
@@ -41,7 +38,7 @@ fuzz() {
 		return 1
 	fi
 }
-export -f log run outOfTime fuzz
+export -f log run fuzz
 
 printf '%s\n' "${targets[@]}" | xargs -P "$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)" -L 1 bash -c 'fuzz "$@"' fuzz
 echo "fuzzed ${#targets[@]} targets for $duration each"

@@ -87,8 +87,8 @@ func runHelm(t *testing.T, args ...string) (out, log []byte, _ error) {
 
 // refused has invalid values by a part of the chart's error.
 var refused = map[string][]string{
-	"/metrics is guarded":                     {"auth.existingSecret=users"},
-	"presistence":                             {"presistence.size=1Gi"},
+	"/metrics is guarded": {"auth.existingSecret=users"},
+	"presistence":         {"presistence.size=1Gi"},
 	"the value persistence.sise is not known": {"persistence.sise=1Gi"},
 	"only one of basicAuth and bearer":        {"serviceMonitor.basicAuth.existingSecret=a", "serviceMonitor.bearer.existingSecret=b"},
 }

@@ -47,9 +47,13 @@ func TestServicesRoute(t *testing.T) {
 		_, body, err := p.Get(path + "step=1m")
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
+		var rows []string
+		for _, s := range answer.Services {
+			rows = append(rows, fmt.Sprintf("{%s %s %s %s {%s}}", s.Name, s.Lines, s.Requests, s.Errors, string(s.Latency.P95)))
+		}
 		require.Equal(t, "[{cron [0,0,0,1] null null {}} {edge [1,1,1,1] [1,1,1,1] [1,0,0,1] {[1,2,3,4]}} "+
 			"{shop [0,0,0,1] null [0,0,0,1] {[null,null,null,7]}} "+
-			"{worker [0,1,1,1] null [0,0,0,0] {[null,null,null,0.005]}}]", fmt.Sprintf("%s", answer.Services))
+			"{worker [0,1,1,1] null [0,0,0,0] {[null,null,null,0.005]}}]", fmt.Sprint(rows))
 	}
 	requireRows()
 	require.NoError(t, p.Stop(), p.Log())

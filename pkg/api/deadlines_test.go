@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -42,35 +41,6 @@ func (q slowQuerier) Query(ctx context.Context, _ engine.Request) (engine.Result
 	return engine.Result{Value: engine.Streams{stream}}, q.err
 }
 
-// inMemory is a network without sockets, so that the timeouts of its connections use the clock of a synctest bubble.
-type inMemory struct {
-	dialed chan net.Conn
-	closed context.Context
-	close  context.CancelFunc
-}
-
-func (n *inMemory) Accept() (net.Conn, error) {
-	select {
-	case conn := <-n.dialed:
-		return conn, nil
-	case <-n.closed.Done():
-		return nil, net.ErrClosed
-	}
-}
-
-func (n *inMemory) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	client, server := net.Pipe()
-	select {
-	case n.dialed <- server:
-		return client, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
-func (n *inMemory) Close() error   { n.close(); return nil }
-func (n *inMemory) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 80} }
-
 // serverTimeout is the read timeout and the write timeout of the servers.
 const serverTimeout = 30 * time.Second
 
@@ -88,18 +58,12 @@ func slowServer(t *testing.T, q slowQuerier, answer time.Duration, http2 bool, w
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a.ServeHTTP(&watched{ResponseWriter: w, failed: written}, r)
 	})
-	network := &inMemory{dialed: make(chan net.Conn)}
-	network.closed, network.close = context.WithCancel(context.Background())
-	srv := &httptest.Server{Listener: network, EnableHTTP2: http2, Config: &http.Server{
-		Handler: handler, ReadTimeout: serverTimeout, WriteTimeout: serverTimeout,
-	}}
+	srv := httptest.NewTestServer(t, handler)
+	srv.Config.ReadTimeout, srv.Config.WriteTimeout, srv.EnableHTTP2 = serverTimeout, serverTimeout, http2
+	srv.Client()
 	if http2 {
-		srv.StartTLS()
-	} else {
-		srv.Start()
+		srv.URL = "https://example.com"
 	}
-	t.Cleanup(srv.Close)
-	srv.Client().Transport.(*http.Transport).DialContext = network.Dial
 	return srv
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -69,24 +68,15 @@ func pushAPI(t *testing.T, store func(context.Context) error) *api.API {
 // connect starts a server with equal timeouts in a synctest bubble. It returns a function that sends a push, and
 // returns its HTTP status or gRPC code.
 func (p pushProtocol) connect(t *testing.T, store func(context.Context) error) func(io.Reader) string {
-	network := &inMemory{dialed: make(chan net.Conn)}
-	network.closed, network.close = context.WithCancel(context.Background())
 	protocols := &http.Protocols{}
 	protocols.SetHTTP1(!p.http2)
 	protocols.SetUnencryptedHTTP2(p.http2)
-	server := &http.Server{
-		Handler:      pushAPI(t, store),
-		Protocols:    protocols,
-		ReadTimeout:  serverTimeout,
-		WriteTimeout: serverTimeout,
-	}
-	go func() { _ = server.Serve(network) }()
-	t.Cleanup(func() {
-		_ = server.Close()
-		time.Sleep(time.Hour) // The bubble must outlive stalled bodies and lingering connections.
-	})
-
-	client := &http.Client{Transport: &http.Transport{DialContext: network.Dial, Protocols: protocols}}
+	t.Cleanup(func() { time.Sleep(time.Hour) }) // The bubble must outlive stalled bodies and lingering connections.
+	server := httptest.NewTestServer(t, pushAPI(t, store))
+	server.Config.Protocols = protocols
+	server.Config.ReadTimeout, server.Config.WriteTimeout = serverTimeout, serverTimeout
+	client := server.Client()
+	client.Transport.(*http.Transport).Protocols = protocols
 	return func(body io.Reader) string {
 		resp, err := client.Post("http://127.0.0.1"+p.path, p.contentType, body)
 		require.NoError(t, err)

@@ -9,9 +9,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A zstd.Decoder has a channel, and so has a zstd.Encoder after EncodeAll. A channel that was made in a bubble of
-// testing/synctest ends the process when it is used outside that bubble. So the shared decoders are made when the
-// package is initialized, the decoders of streams are not pooled, and the pooled encoders write streams.
 var zstdDecoder, uncheckedZstdDecoder = newZstdDecoder(false), newZstdDecoder(true)
 
 var (

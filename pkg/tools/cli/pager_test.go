@@ -18,17 +18,17 @@ func onTerminal(t *testing.T, env ...string) (io *IO, written func() string) {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = f.Close() })
 	return &IO{Stdout: &sanitizer{w: f}, Stderr: &sanitizer{w: f}, Terminal: true, LookupEnv: func(name string) (string, bool) {
-			for _, e := range env {
-				if value, ok := strings.CutPrefix(e, name+"="); ok {
-					return value, true
-				}
+		for _, e := range env {
+			if value, ok := strings.CutPrefix(e, name+"="); ok {
+				return value, true
 			}
-			return "", false
-		}}, func() string {
-			text, err := os.ReadFile(name)
-			require.NoError(t, err)
-			return string(text)
 		}
+		return "", false
+	}}, func() string {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		return string(text)
+	}
 }
 
 // A pager gets text and notes in their order, and quitting it early is no error.
