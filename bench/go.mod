@@ -1,7 +1,8 @@
 module logstore/bench
 
-go 1.25
+go 1.27.0
 
-require github.com/klauspost/compress v1.20.3
-
-require github.com/pierrec/lz4/v4 v4.1.33
+require (
+	github.com/klauspost/compress v1.21.1
+	github.com/pierrec/lz4/v4 v4.2.1
+)

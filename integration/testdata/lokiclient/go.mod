@@ -1,6 +1,6 @@
 module logstore/integration/testdata/lokiclient
 
-go 1.26.7
+go 1.27.0
 
 require (
 	github.com/grafana/loki-client-go v0.0.0-20240913122146-e119d400c3a5
