@@ -1,5 +1,5 @@
 # The store as an image: one static binary, no shell, not root. Releases and make package use this definition, too.
-FROM --platform=${BUILDPLATFORM:-linux} golang:1.26 AS build
+FROM --platform=${BUILDPLATFORM:-linux} golang:1.27 AS build
 # A release sets PREBUILT. Its context has a binary for each platform, such as linux/amd64/logstore, and no source.
 ARG PREBUILT
 WORKDIR /src

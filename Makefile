@@ -22,8 +22,7 @@ tools build check lint unit race fuzz deploy-check model integration-serial inte
 quick-tools local-tools short comparisons model-short smoke planted-bugs: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 4GiB
 TEST := "$(CURDIR)/scripts/go-test.sh"
-# The newest that Go 1.26 builds.
-GORELEASER := github.com/goreleaser/goreleaser/v2@v2.15.4
+GORELEASER := github.com/goreleaser/goreleaser/v2@v2.20.7
 
 # The web page: sources in ui/, built files in pkg/api/ui/dist, which are committed so that go install needs no Node.
 .PHONY: ui ui-firefox pictures

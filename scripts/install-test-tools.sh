@@ -15,9 +15,9 @@ quick | local | system) shift ;;
 esac
 
 # The same version as in integration/harness/testservers/versitygw.go.
-versitygw=github.com/versity/versitygw/cmd/versitygw@v1.8.0
+versitygw=github.com/versity/versitygw/cmd/versitygw@v1.12.0
 # The linter's version is pinned, so that a new rule of its does not break an old commit.
-golangci=2.15.0
+golangci=2.16.0
 
 # Debian keeps some servers in sbin, which is not in everybody's PATH.
 have() { PATH="$PWD/bin:$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null 2>&1; }
@@ -61,7 +61,7 @@ missing=$(./scripts/missing-tools.sh names | paste -s -d ' ' -)
 
 # npm leaves a copy of the lock file behind, which tells what is installed. Packages run no scripts of their own.
 # With an old Node they would install, and then fail the tests. CI may skip nothing, so it tries any version.
-node_is_usable() { have npm && { [[ -n ${CI:-} ]] || node -e 'process.exit(+(parseInt(process.versions.node) < 20))'; }; }
+node_is_usable() { have npm && { [[ -n ${CI:-} ]] || node -e 'process.exit(+(parseInt(process.versions.node) < 26))'; }; }
 for node in integration/testdata/node ui; do
 	if [[ ! $node/node_modules/.package-lock.json -nt $node/package-lock.json ]]; then
 		(node_is_usable && cd "$node" && npm ci --ignore-scripts --no-audit --no-fund) || missing+=" $node/node_modules"

@@ -24,7 +24,7 @@ check_web() {
 	if ! command -v node >/dev/null; then
 		check "$1" ./scripts/skip.sh lint "$1" "needs node"
 	elif [[ ! -x ui/node_modules/.bin/$1 ]]; then
-		check "$1" ./scripts/skip.sh lint "$1" "needs the npm packages, which make tools installs with Node 20 or later"
+		check "$1" ./scripts/skip.sh lint "$1" "needs the npm packages, which make tools installs with Node.js 26 or later"
 	else
 		check "$@"
 	fi

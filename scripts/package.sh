@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 version=$1 out=$2
 shift 2
-nfpm=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.3
+nfpm=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 mkdir -p "$out"

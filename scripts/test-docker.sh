@@ -81,6 +81,6 @@ stand_in_golang() {
 	echo 'bash() { [[ $1 == */notices.sh && -f $1 ]] && cat /notices >"$3"; }' >"$work/root/bashrc"
 	printf '#!/bin/sh\ninstall -D /built bin/logstore\n' >"$work/root/usr/bin/make"
 	chmod +x "$work"/root/usr/bin/{go,make}
-	stand_in golang:1.26 'ENV PATH=/usr/bin:/bin BASH_ENV=/bashrc' /etc/ssl/certs/ca-certificates.crt \
+	stand_in golang:1.27 'ENV PATH=/usr/bin:/bin BASH_ENV=/bashrc' /etc/ssl/certs/ca-certificates.crt \
 		/bin/{sh,bash,cat,chmod,ln,mkdir,mktemp,rm,sed,tar} /usr/bin/{dirname,install} /usr/sbin/zic
 }

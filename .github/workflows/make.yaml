@@ -29,7 +29,7 @@ jobs:
     # make tools installs Debian's packages, and the tests create namespaces and mount disks. So they run as root, in a
     # privileged container. Ubuntu has Chromium only as a snap. Overlay mounts need a /tmp that is not an overlay itself.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # scripts/go-test.sh uses /dev/shm if it has 6 GB free and may hold programs, which --shm-size does not allow.
       options: --privileged --init --tmpfs /dev/shm:exec,size=8g
       volumes: [/tmp]
@@ -53,7 +53,7 @@ jobs:
             go-${{ runner.arch }}-${{ inputs.command }}-
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - if: inputs.micromamba
         uses: mamba-org/setup-micromamba@v2
       - run: bash -c "$COMMAND"

@@ -44,7 +44,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: brew install redis memcached
       # Some tests need Linux, so skips are allowed here.

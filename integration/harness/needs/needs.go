@@ -78,7 +78,7 @@ func Node(tb testing.TB, dir string) string {
 	node := Program(tb, "node")
 	// npm writes this file last.
 	if _, err := os.Stat(filepath.Join(dir, "node_modules", ".package-lock.json")); err != nil {
-		tb.Skip("needs the npm packages, which make tools installs with Node 20 or later")
+		tb.Skip("needs the npm packages, which make tools installs with Node.js 26 or later")
 	}
 	return node
 }

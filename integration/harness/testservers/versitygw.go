@@ -12,7 +12,7 @@ import (
 // The S3 server of the tests. scripts/install-test-tools.sh installs the same version.
 const (
 	versityGW        = "versitygw"
-	versityGWPackage = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
+	versityGWPackage = "github.com/versity/versitygw/cmd/versitygw@v1.12.0"
 )
 
 // VersityGW is a running S3 server that stores its objects as plain files.
