@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 export function sourceFiles(root) {
   const found = ['index.html', 'lean-font.mjs', 'package.json', 'package-lock.json', 'vite.config.ts'];
   for (const e of readdirSync(join(root, 'src'), { recursive: true, withFileTypes: true })) {
-    if (e.isFile()) found.push(join(e.parentPath ?? e.path, e.name).slice(join(root, '/').length));
+    if (e.isFile()) found.push(join(e.parentPath, e.name).slice(join(root, '/').length));
   }
   return found.map((f) => f.replaceAll('\\', '/')).sort();
 }
