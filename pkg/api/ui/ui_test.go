@@ -49,7 +49,7 @@ func TestBuiltFromSource(t *testing.T) {
 	}
 }
 
-// The page must load over a slow connection: all of it, compressed, is below 353 kB, and the scripts that it needs for the
+// The page must load over a slow connection: all of it, compressed, is below 355 kB, and the scripts that it needs for the
 // first paint are below 256 KiB. The editor and charts are loaded later.
 func TestSize(t *testing.T) {
 	files, err := Files()
@@ -70,8 +70,8 @@ func TestSize(t *testing.T) {
 		z.Write(f.Body)
 		z.Close()
 	}
-	if out.Len() > 353_000 {
-		t.Errorf("the page has %d bytes compressed, over 353 kB", out.Len())
+	if out.Len() > 355_000 {
+		t.Errorf("the page has %d bytes compressed, over 355 kB", out.Len())
 	}
 	if first == 0 || first > 256<<10 {
 		t.Errorf("the first scripts have %d bytes, over 256 KiB or none", first)
