@@ -16,7 +16,7 @@ for old; do
 	LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
 		go test -v -count=1 -vet=off -timeout 30m -run 'Test(RollingUpgrade|DeleteRequestsAcrossRollback|UndoAcrossRollback)$' ./integration/upgrade
 	# These releases must erase today's copies of tiny chunks. The first cannot read them, and takes ten minutes.
-	if [[ $old == 5ba9b0f4 || $old == 545bb4e0 || $old == 9722fda6 || $old == e86cb79f || $old == 6fdaa5e2 || $old == 419f6c4b ]]; then
+	if [[ $old == 5ba9b0f4 || $old == 545bb4e0 || $old == 9722fda6 || $old == e86cb79f || $old == 6fdaa5e2 || $old == 419f6c4b || $old == cfb82018 ]]; then
 		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
 			go test -v -count=1 -vet=off -timeout 30m -run 'TestCopiesAcrossRollback$' ./integration/upgrade
 	fi

@@ -37,11 +37,20 @@ func last6fdaa5e2(s *store) {
 	s.undoExpiry()
 }
 
-// TestReleasedSkippedLines repeats a migration of 0.13.0. Only migrations.json says that the operator has chosen to
+// TestReleasedSkippedLines repeats a migration of a release. Only migrations.json says that the operator has chosen to
 // leave out the deleted lines. Without that choice the command would stop and ask.
 func TestReleasedSkippedLines(t *testing.T) {
 	t.Parallel()
-	s, o := newStore(t, &release6fdaa5e2), newObserver(t)
+	for _, r := range []*release{&release6fdaa5e2, &releaseCfb82018} {
+		t.Run(r.commit, func(t *testing.T) {
+			t.Parallel()
+			repeatMigration(t, r)
+		})
+	}
+}
+
+func repeatMigration(t *testing.T, r *release) {
+	s, o := newStore(t, r), newObserver(t)
 	o.dir = filepath.Join(s.dir, "repairs")
 	copies, err := filepath.Glob(filepath.Join(o.dir, "migrated/chunks/index/index_*"))
 	require.NoError(t, err)

@@ -37,7 +37,7 @@ var releaseE86cb79f = release{
 // say that they are missing.
 func TestReleasedUnfinishedStop(t *testing.T) {
 	t.Parallel()
-	for _, r := range []*release{&releaseE86cb79f, &release6fdaa5e2, &release419f6c4b} {
+	for _, r := range []*release{&releaseE86cb79f, &release6fdaa5e2, &release419f6c4b, &releaseCfb82018} {
 		t.Run(r.commit, func(t *testing.T) {
 			t.Parallel()
 			resumeUnfinishedStop(t, r)

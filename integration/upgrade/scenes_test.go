@@ -40,6 +40,7 @@ var scenes = []scene{
 	{"rules-of-searches", &release6fdaa5e2, playRulesOfSearches},
 	{"stages", &release419f6c4b, playStages},
 	{"audit", &release419f6c4b, playAudit},
+	{"replays", &releaseCfb82018, playReplays},
 }
 
 const (

@@ -78,9 +78,12 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	time.Sleep(5 * time.Second)
 	refresh("before")
-	if isAtLeast(t, old, &release419f6c4b) {
+	switch {
+	case isAtLeast(t, old, &releaseCfb82018):
+		rules.copyFrom(pageCfb82018)
+	case isAtLeast(t, old, &release419f6c4b):
 		rules.copyFrom(page419f6c4b)
-	} else if rules != nil {
+	case rules != nil:
 		rules.copyFrom(page6fdaa5e2)
 	}
 	secret := func(p *harness.Process) string {
