@@ -47,6 +47,8 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	c := &harness.Cluster{T: t, Size: 3, File: harness.ClusterFile, Net: harness.LoopbackNet(), Bin: old, Args: append(harness.QuickCompaction,
 		"-compactor.retention-enabled=true", "-compactor.delete-request-cancel-period=1s")}
+	// The bytes of gzip change with its library, so the replicas of two releases may write different objects.
+	c.Args = append(c.Args, "-ingester.chunk-encoding=gzip")
 	// Early releases lack the searches of the dashboard.
 	refresh, hasDashboard := func(string) {}, isAtLeast(t, old, &release9722fda6)
 	if hasDashboard {
@@ -106,6 +108,9 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 
 	replace(2, "")
+	for _, p := range c.Members {
+		require.Equal(t, http.StatusNoContent, harness.Post(t, p, "/flush"))
+	}
 	j.Verdict(t, "one new member", false)
 	requireWholeSearches(t, c.Members[2], c.Members[0])
 	remove("secret-1")
