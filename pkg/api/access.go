@@ -23,9 +23,8 @@ type Route struct {
 	// Tenant is true if the path serves the data of the request's tenants. Other paths are about the process, or the
 	// same for all tenants.
 	Tenant bool
-	// Changes is true if a request changes or stops something. With built-in authentication, such a GET of a browser
-	// needs a token: web pages can cause a GET, and the browser adds the password to it. Scripts use such routes
-	// of Loki.
+	// Changes is true if a request changes or stops something. Pages of other sites may not send it, and browsers
+	// may not send it as a GET (see refuseForgery). Scripts use such GETs of Loki.
 	Changes bool
 	// ObeysPolicy is true if the route shows nothing that the label policy of a request hides. Other routes that need a
 	// scope refuse a restricted request, except for pushes, to which policies do not apply.
@@ -53,6 +52,9 @@ func (a *API) handle(route Route, h http.Handler) {
 	}
 	if route.Tenant {
 		h = a.withTenant(route, h)
+	}
+	if route.Changes {
+		h = a.refuseForgery(h)
 	}
 	if a.deps.Auth != nil && route.Scope != auth.Open {
 		h = a.withAuth(route, h)
@@ -208,22 +210,38 @@ func (a *API) allowsOrigin(u *url.URL) bool {
 	})
 }
 
-// errOtherSite rejects cross-site requests, to which the browser adds the credentials for this site.
+// errOtherSite rejects cross-site requests, to which the browser lends its credentials and its place in the network.
 var errOtherSite = &statusError{status: http.StatusForbidden, text: "requests from a web page on another site " +
-	"are not allowed"}
+	"are not allowed: if you trust the page, or a proxy hides this store's own host name, add the page's host and " +
+	"port to logstore.allowed_origins"}
 
 // errGet rejects a GET of a browser that would change something.
 var errGet = &statusError{
 	status: http.StatusMethodNotAllowed,
-	text: "GET is not allowed here from a browser with a password or a client certificate, because any web page " +
-		"can make a browser send it: use POST, or a bearer token",
+	text: "GET is not allowed here from a browser, because any web page can make a browser send it: " +
+		"use POST, or a bearer token of the users file",
 }
 
-// withAuth serves only requests whose credentials allow the route. Against cross-site request
-// forgery (CSRF) it rejects requests of other sites that could change something, or read it through a websocket. Over
-// plain HTTP browsers do not send the origin of a GET, so no GET of a browser changes anything.
+// refuseForgery guards a route that changes something against cross-site request forgery (CSRF), with or without users.
+// Over plain HTTP browsers do not send the origin of a GET, so no GET of a browser changes anything.
+func (a *API) refuseForgery(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case !a.sameSite(r):
+			writeError(w, r, errOtherSite)
+		case r.Method == http.MethodGet && auth.SentByBrowser(r, auth.From(r.Context())):
+			w.Header().Set("Allow", http.MethodPost)
+			writeError(w, r, errGet)
+		default:
+			h.ServeHTTP(w, r)
+		}
+	})
+}
+
+// withAuth serves only requests whose credentials allow the route. Pages of other sites may use the credentials only
+// for a plain GET, such as a link.
 func (a *API) withAuth(route Route, h http.Handler) http.Handler {
-	guarded := route.Method != http.MethodGet || route.Changes
+	guarded := route.Method != http.MethodGet
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		user, err := a.deps.Auth.Identify(r)
 		if err != nil {
@@ -238,9 +256,6 @@ func (a *API) withAuth(route Route, h http.Handler) http.Handler {
 			err = errOtherSite
 		case !user.May(route.Scope):
 			err = auth.ErrScope
-		case route.Changes && r.Method == http.MethodGet && auth.SentByBrowser(r, user):
-			w.Header().Set("Allow", http.MethodPost)
-			err = errGet
 		}
 		if err != nil {
 			a.refuse(w, r, err)
