@@ -59,7 +59,8 @@ func (s *Store) Add(ctx context.Context, tenant string, p Params) (id string, er
 	}
 	s.note(e)
 	s.metrics.received.WithLabelValues(tenant).Inc()
-	s.logger.Info("delete request created", "tenant", tenant, "request", e.ID, "query", p.Query, "parts", len(parts),
+	// The query is not logged, because it often quotes the secret that is to be deleted.
+	s.logger.Info("delete request created", "tenant", tenant, "request", e.ID, "parts", len(parts),
 		"start", time.Unix(0, p.Start).UTC(), "end", time.Unix(0, p.End).UTC())
 	// Release first: two members that broadcast at the same time would wait for each other.
 	release()

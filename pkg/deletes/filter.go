@@ -46,9 +46,14 @@ func newFilter(p Part, levels levelRules) (*Filter, error) {
 func parseQuery(p Part) (*syntax.LogQuery, error) {
 	q, err := syntax.ParseStoredLog(p.Query)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the query of delete request %s: %w", p.Name(), err)
+		return nil, unreadableQuery(p)
 	}
 	return q, nil
+}
+
+// unreadableQuery omits the cause, which may quote the query, because the error is logged.
+func unreadableQuery(p Part) error {
+	return fmt.Errorf("cannot read the query of delete request %s: run it as a query to see why", p.Name())
 }
 
 // compileFilter compiles a part whose query is q.
@@ -58,7 +63,7 @@ func compileFilter(p Part, q *syntax.LogQuery, levels levelRules) (*Filter, erro
 	if len(q.Stages) > 0 {
 		var err error
 		if f.pipe, err = pipeline.Build(q.Stages); err != nil {
-			return nil, fmt.Errorf("cannot read the query of delete request %s: %w", p.Name(), err)
+			return nil, unreadableQuery(p)
 		}
 		f.pipeID = lastPipeID.Add(1)
 		if pipeline.NamesLevel(q) {
