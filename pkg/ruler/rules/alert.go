@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"maps"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -25,6 +26,9 @@ type Alert struct {
 	Labels      labels.Labels `json:"labels"`
 	Annotations labels.Labels `json:"annotations"`
 	State       State         `json:"state"`
+	// WithoutLines has the annotations that ask for lines, expanded as if there were none. They replace those of
+	// Annotations when the alert is resolved, which may happen because its lines were deleted.
+	WithoutLines map[string]string `json:"withoutLines,omitempty"`
 	// Series has the labels of the expression's result, without those of the rule.
 	Series labels.Labels `json:"series,omitzero"`
 	// Value is the last result of the expression.
@@ -70,6 +74,7 @@ func (as alerts) advance(found alerts, r *Rule, ts time.Time) (changed bool) {
 	for h, f := range found {
 		if a, ok := as[h]; ok && a.State != Inactive {
 			a.Value, a.Annotations, a.Series = f.Value, f.Annotations, f.Series
+			a.WithoutLines = f.WithoutLines
 			continue
 		}
 		as[h], changed = f, true
@@ -99,6 +104,16 @@ func (a *Alert) resolve(ts time.Time) {
 	a.State, a.ResolvedAt = Inactive, ts
 	// The resolution is due at once, even if the alert was sent between ts and this late evaluation.
 	a.LastSentAt = time.Time{}
+	a.forgetLines()
+}
+
+// forgetLines removes the quoted lines from the annotations.
+func (a *Alert) forgetLines() {
+	if len(a.WithoutLines) > 0 {
+		annotations := a.Annotations.Map()
+		maps.Copy(annotations, a.WithoutLines)
+		a.Annotations, a.WithoutLines = labels.FromMap(annotations), nil
+	}
 }
 
 // trackDelivery notes which alerts have been delivered since they began to fire. It returns the number of those that

@@ -80,7 +80,7 @@ func (e *Evaluator) Resolutions(now time.Time, others []*Group) []DueAlert {
 		for _, a := range st.active {
 			if a.State == Firing {
 				ended := *a
-				ended.State, ended.ResolvedAt = Inactive, now
+				ended.resolve(now)
 				out = append(out, DueAlert{Alert: ended, Link: st.link(&ended, now, offset)})
 			}
 		}

@@ -269,7 +269,15 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 		}
 		seen[h] = true
 		set = asSent(set) // Series that differ only in invalid bytes share an alert, as they do in Alertmanager.
-		found[set.Hash()] = &Alert{Labels: set, Annotations: annotations, Series: s.Labels, State: Pending, Value: s.Value, ActiveAt: ts}
+		found[set.Hash()] = &Alert{
+			Labels:       set,
+			Annotations:  annotations,
+			WithoutLines: x.withoutLines,
+			Series:       s.Labels,
+			State:        Pending,
+			Value:        s.Value,
+			ActiveAt:     ts,
+		}
 	}
 	if linesErr != nil {
 		e.opts.Logger.Warn("cannot look up the lines of an alert", "group", e.group.Name, "rule", st.rule.Alert, "err", linesErr)

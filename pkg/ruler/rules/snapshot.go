@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"maps"
 	"math"
@@ -172,7 +173,9 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 		if tolerated && len(next.candidates) > 0 {
 			for _, a := range rs.Alerts {
 				rule := cmp.Or(st, next.candidates[0])
-				next.handOver(rule.restored(a, down, e.interval, e.opts.GracePeriod, s.Last, ts))
+				alert := rule.restored(a, down, e.interval, e.opts.GracePeriod, s.Last, ts)
+				e.addWithoutLines(alert, &rule.rule, s.Last)
+				next.handOver(alert)
 			}
 		}
 		if st == nil {
@@ -192,6 +195,18 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 		e.shiftLocked(down) // The clock was set back since the snapshot.
 	}
 	return tolerated
+}
+
+// addWithoutLines completes a firing alert that the last release has saved, and that may end before it is found again.
+// It runs no query, because the evaluator is locked.
+func (e *Evaluator) addWithoutLines(a *Alert, r *Rule, ts time.Time) {
+	if a.State != Firing || a.WithoutLines != nil {
+		return
+	}
+	noSamples := func(context.Context, string, time.Time) ([]Sample, error) { return nil, nil }
+	x := newExpander(r.Alert, Sample{Labels: a.Series, Value: a.Value}, &e.opts, ts, noSamples)
+	_, _ = annotationsOf(context.Background(), x, r.Annotations) // The next evaluation reports a faulty template.
+	a.WithoutLines = x.withoutLines
 }
 
 func (st *ruleState) restored(saved AlertSnapshot, down, interval, grace time.Duration, last, ts time.Time) *Alert {

@@ -51,6 +51,8 @@ type expander struct {
 	external *url.URL
 	lines    alertLines
 	sample   Sample
+	// withoutLines is filled by annotationsOf, for Alert.WithoutLines.
+	withoutLines map[string]string
 	// known is nil, except in a replay.
 	known map[expansion]string
 }
@@ -111,7 +113,14 @@ func (e *expander) expandAll(ctx context.Context, texts map[string]string, set f
 
 func annotationsOf(ctx context.Context, e *expander, texts map[string]string) (labels.Labels, error) {
 	b := labels.NewScratchBuilder(len(texts))
-	err := e.expandAll(ctx, texts, b.Add)
+	e.lines.asked = false // A label may have run a log query.
+	err := e.expandAll(ctx, texts, func(name, value string) {
+		b.Add(name, value)
+		if e.lines.asked {
+			e.expandWithoutLines(ctx, name, texts[name])
+		}
+		e.lines.asked = false
+	})
 	b.Sort()
 	return b.Labels(), err
 }

@@ -27,6 +27,7 @@ var errNothingCounted = errors.New(
 
 // alertLines gives the templates of one alert their lines.
 type alertLines struct {
+	// finder is nil if the templates get no lines.
 	finder *lineFinder
 	// expr is that of the rule, at is the time for which it was evaluated, and result the labels of the alert's sample.
 	expr   syntax.Expr
@@ -36,10 +37,29 @@ type alertLines struct {
 	behind map[int][]Line
 	// err is the first reason why a call has found no lines. The alert is sent without them.
 	err error
+	// asked is set when a template asks for lines.
+	asked bool
+}
+
+// expandWithoutLines expands an annotation again, as if there were no lines. It is empty if it fails without them.
+func (e *expander) expandWithoutLines(ctx context.Context, name, text string) {
+	if e.withoutLines == nil {
+		e.withoutLines = map[string]string{}
+	}
+	noLines := *e
+	noLines.lines = alertLines{}
+	out, err := noLines.expand(ctx, text)
+	if err != nil {
+		out = ""
+	}
+	e.withoutLines[name] = out
 }
 
 // newest returns the newest lines behind the alert.
 func (a *alertLines) newest(ctx context.Context, n int) []Line {
+	if a.asked = true; a.finder == nil {
+		return nil
+	}
 	if lines, ok := a.behind[n]; ok {
 		return lines
 	}
@@ -74,6 +94,9 @@ func (a *alertLines) counted(ctx context.Context, n int) ([]Line, error) {
 
 // query returns the newest lines of a log query in the longest window of the rule.
 func (a *alertLines) query(ctx context.Context, q *syntax.LogQuery) []Line {
+	if a.asked = true; a.finder == nil {
+		return nil
+	}
 	source := lineSource{query: q, selected: selectLike(syntax.Grouping{}, labels.EmptyLabels())}
 	syntax.Walk(a.expr, func(e syntax.Expr) {
 		if agg, ok := e.(*syntax.RangeAggregation); ok && agg.Range > source.window {
