@@ -126,7 +126,9 @@ func (q *query) fetchPart(
 	cl = cl.OnWarning(func(string) { complete = false })
 
 	unfinished := path + ".tmp"
-	file, err := os.Create(filepath.Clean(unfinished))
+	// The directory may be shared. A file that is already there would keep its mode and its owner, or be a link.
+	_ = os.Remove(unfinished) // If it stays, OpenFile fails.
+	file, err := os.OpenFile(filepath.Clean(unfinished), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return 0, "", fmt.Errorf("cannot write a part file of the download: %w", err)
 	}

@@ -168,6 +168,18 @@ func TestParts(t *testing.T) {
 	}
 	require.Equal(t, forward, joined.String())
 
+	// A killed download of an earlier release has left a file that others can read.
+	require.NoError(t, os.Rename(list[0], list[0]+".tmp"))
+	require.NoError(t, os.Chmod(list[0]+".tmp", 0o644))
+	code, _, errs = download("-forward")
+	require.Equal(t, 0, code, errs)
+	require.Equal(t, 1, b.set(1000))
+	for _, name := range list {
+		info, err := os.Stat(name)
+		require.NoError(t, err)
+		require.Equal(t, os.FileMode(0o600), info.Mode().Perm(), name)
+	}
+
 	code, out, errs = download() // another direction is another download
 	require.Equal(t, 0, code, errs)
 	require.Empty(t, out)
