@@ -5,6 +5,8 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
+	"strings"
 	"sync"
 	"unicode"
 	"unicode/utf8"
@@ -92,7 +94,7 @@ func (s *sanitizer) next(out *[]byte, in []byte) int {
 	case r == '\t', r == '\r' && in[1] == '\n':
 	case r == 0x1b && s.colours && colourCode.Match(in):
 		code := colourCode.Find(in)
-		*out, s.coloured = append(*out, code...), !colourOff.Match(code)
+		*out, s.coloured = append(*out, withoutConceal(string(code))...), !colourOff.Match(code)
 		return len(code)
 	case r == 0x1b && s.colours && colourHead.Match(in):
 		return 0
@@ -108,5 +110,40 @@ func (s *sanitizer) next(out *[]byte, in []byte) int {
 		return n
 	}
 	*out = append(*out, in[:n]...)
+	return n
+}
+
+// withoutConceal returns a colour code without the parameter 8, which makes text invisible. An 8 stays where it is part
+// of a colour, as in 38;5;8.
+func withoutConceal(code string) string {
+	var kept []string
+	for params := strings.Split(code[len("\x1b["):len(code)-1], ";"); len(params) > 0; {
+		n := parameterLength(params)
+		if n == 0 {
+			break // Terminals disagree on where a malformed colour ends.
+		}
+		if style, _, _ := strings.Cut(params[0], ":"); strings.TrimLeft(style, "0") != "8" {
+			kept = append(kept, params[:n]...)
+		}
+		params = params[n:]
+	}
+	if len(kept) == 0 {
+		return ""
+	}
+	return "\x1b[" + strings.Join(kept, ";") + "m"
+}
+
+// parameterLength returns how many parameters the first style or colour takes, or 0 if it is malformed.
+func parameterLength(params []string) int {
+	if !slices.Contains([]string{"38", "48", "58"}, strings.TrimLeft(params[0], "0")) {
+		return 1
+	}
+	n := 0
+	if len(params) > 1 {
+		n = map[string]int{"5": 3, "2": 5}[strings.TrimLeft(params[1], "0")] // A palette index, or red, green and blue.
+	}
+	if n > len(params) || strings.Contains(strings.Join(params[:n], ";"), ":") {
+		return 0
+	}
 	return n
 }

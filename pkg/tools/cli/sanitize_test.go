@@ -32,6 +32,21 @@ func TestScreen(t *testing.T) {
 	f("\x1b[31mred\x1b[0m\n", `\x1b[31mred\x1b[0m`+"\n", false)
 	f("\x1b[31mred\x1b[0m\n", "\x1b[31mred\x1b[0m\n", true)
 	f("\x1b[31mred\nplain\x1b[2J\n", "\x1b[31mred\x1b[0m\nplain"+`\x1b[2J`+"\n", true)
+
+	for params, want := range map[string]string{
+		"8": "", "008": "", "8:1": "", "8;8": "", "1;8;31": "1;31", "38;5;8;8": "38;5;8", "38:5:1;8": "38:5:1",
+		"48;2;1;2;3;08": "48;2;1;2;3",
+		// What follows a malformed colour could be read in several ways.
+		"1;38;8": "1", "1;38;2;8": "1", "1;38;2;1:2:3;8;8": "1", "1;38;8;5;38;5;8": "1", "1;38": "1",
+	} {
+		if want != "" {
+			want = "\x1b[" + want + "m"
+		}
+		f("a\x1b["+params+"mb", "a"+want+"b", true)
+	}
+	for _, params := range []string{"", ";1", "28", "4:3", "38;5;8", "038;05;8", "48;2;8;8;8;1", "58;5;8", "38:2::8:8:8"} {
+		f("\x1b["+params+"mb", "\x1b["+params+"mb", true)
+	}
 }
 
 // A pipe gets every byte, a terminal only text.
