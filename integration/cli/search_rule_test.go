@@ -22,6 +22,11 @@ func TestSearchPrintsItsRule(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	sh.ok("rules", "check", file)
 
+	text = sh.ok("search", "-rule=Odd {{ name", "* | stats count() as n | where n>3")
+	require.Contains(t, text, `Odd {{ "{{" }} name: expected`, "the name is text in the summary")
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	sh.ok("rules", "check", file)
+
 	require.Zero(t, sh.runIn("duration=1s\n", "push", "-label=app=api").code)
 	misspelled := sh.runIn("", "search", "-rule=Slow", "* | stats p95(duraton) as slow | where slow>1")
 	require.Contains(t, misspelled.stderr, `Did you mean "duration"`)

@@ -49,6 +49,16 @@ test('an unchanged rule stays as it is', () => {
   assert.deepEqual(JSON.parse(JSON.stringify(toStored(fromStored(stored), rule(p95, 'any'), stored))), stored);
 });
 
+test('braces in a name are text in the default summary', () => {
+  const meaning = { expr: p95, form: { when: 'any' }, summary: ': no lines in 5m' };
+  const stored = toStored({ name: 'Odd {{ name', wait: '0s', labels: {} }, meaning);
+  assert.equal(stored.annotations.summary, 'Odd {{ "{{" }} name: no lines in 5m');
+  assert.equal(fromStored(stored, meaning.summary).summary, undefined, 'it is still the default');
+
+  const older = { alert: '{{ $labels.app }}', annotations: { summary: '{{ $labels.app }}: no lines in 5m' } };
+  assert.equal(toStored(fromStored(older), meaning, older).annotations.summary, older.annotations.summary);
+});
+
 test('one line of a rare event is above the proposed threshold', () => {
   const propose = (query, value, times) => proposeThreshold(rule(query, 'above'), Array(times).fill(value), 60);
   assert.equal(propose(count('{a="b"}'), 1, 5), '0', 'one line');

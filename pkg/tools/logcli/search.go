@@ -3,6 +3,7 @@ package logcli
 import (
 	"context"
 	"flag"
+	"strings"
 
 	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler/rules"
@@ -80,7 +81,7 @@ func (q *query) printRule(ctx context.Context, io *cli.IO, cl *client.Client, na
 	// The notes reveal a misspelled name, with which the rule would never fire.
 	q.subject = subject{inStore: true, search: text, advice: &client.Translation{}}
 	rule := rules.Rule{Alert: name, Expr: m.Expr, Annotations: map[string]string{
-		"summary": name + m.Summary,
+		"summary": strings.ReplaceAll(name, "{{", `{{ "{{" }}`) + m.Summary, // The name is text, not a template.
 		"lines":   "{{ range lines 3 }}{{ . }}\n{{ end }}",
 	}}
 	file, err := rules.Marshal(map[string][]rules.Group{"groups": {{Name: name, Rules: []rules.Rule{rule}}}})

@@ -30,13 +30,17 @@ const newestLines = '{{ range lines 3 }}{{ . }}\n{{ end }}';
 const formerSummary =
   /^( in( @)+)?: ((expected (\S+ \S+ )?(at most|at least|no lines|(less|more) than|anything but) [^,]*, found |the value is )?@( %| .s|B|B\/s|, (above|below) \S+)?|no lines( in \w+)?|last logged @ ago)$/;
 
+// asText returns the template that prints a name as it is.
+const asText = (name = '') => name.replaceAll('{{', '{{ "{{" }}');
+
 // fromStored returns what the form shows of a stored rule, whose default summary would end in usual.
 export function fromStored(stored: StoredRule, usual?: string): Details {
   const { severity = '', ...labels } = stored.labels ?? {};
   const { summary = '', lines } = stored.annotations ?? {};
   const name = ruleName(stored);
-  const rest = summary.slice(name.length);
-  const isDefault = summary.startsWith(name) && (rest === usual || formerSummary.test(rest.replace(/{{.*?}}/g, '@')));
+  const rest = summary.slice(asText(name).length);
+  const isDefault =
+    summary.startsWith(asText(name)) && (rest === usual || formerSummary.test(rest.replace(/{{.*?}}/g, '@')));
   return { name, wait: stored.for ?? '0s', severity, labels, lines: !!lines, summary: isDefault ? undefined : summary };
 }
 
@@ -52,7 +56,7 @@ export function toStored(rule: Details, { expr, form, summary = '' }: Meaning, e
     labels: { severity: rule.severity || undefined, ...rule.labels },
     annotations: {
       ...edited?.annotations,
-      summary: (rule.summary ?? rule.name + summary) || undefined,
+      summary: (rule.summary ?? asText(rule.name) + summary) || undefined,
       lines: (rule.lines && edited?.annotations?.lines) || lines,
     },
   };
