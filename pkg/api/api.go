@@ -68,6 +68,8 @@ type Config struct {
 	OpenMetrics bool
 	// AllowedOrigins are hosts of web pages that are treated as same-origin.
 	AllowedOrigins []string
+	// LocalHostsOnly refuses browsers whose Host is neither local, nor an address, nor in AllowedOrigins.
+	LocalHostsOnly bool
 	// LogRequests logs every request at level info instead of debug.
 	LogRequests bool
 	// StrictReads makes all requests fail rather than warn of missing lines. Without it only some clients' requests do.
@@ -252,7 +254,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r.URL.Path = path
 		r.URL.RawPath = strings.TrimPrefix(r.URL.RawPath, strings.TrimSuffix(a.cfg.PathPrefix, "/"))
 	}
-	a.observe(w, r, a.mux)
+	a.observe(w, r, http.HandlerFunc(a.serveRoute))
 }
 
 // handlerFunc answers a request or returns the error to answer with.

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -72,12 +71,6 @@ func (a *API) mcpRoutes() {
 	}))
 }
 
-var errRebound = &statusError{
-	status: http.StatusForbidden,
-	text: "a web page with a non-local host name may not call a store on the loopback address: use localhost, " +
-		"or add the host of the page to logstore.allowed_origins",
-}
-
 // mayBeRebound reports whether a request may come from a foreign page whose name was made to point to the loopback
 // address (DNS rebinding). The browser takes the store for the page's own server, so the page can set X-Forwarded-Host
 // and the like. But the page has neither credentials nor a certificate, and its name is in both Host and Origin.
@@ -89,12 +82,8 @@ func (a *API) mayBeRebound(r *http.Request) bool {
 		return false
 	}
 
-	page := &url.URL{Scheme: "http", Host: r.Host}
-	if origin := r.Header.Get("Origin"); origin != "null" && !strings.EqualFold(origin, page.String()) {
-		return false
-	}
-	name := strings.ToLower(strings.TrimSuffix(page.Hostname(), "."))
-	return net.ParseIP(name) == nil && !strings.HasSuffix("."+name, ".localhost") && !a.allowsOrigin(page)
+	origin := r.Header.Get("Origin")
+	return (origin == "null" || strings.EqualFold(origin, "http://"+r.Host)) && a.isForeignHost(r.Host)
 }
 
 // checkBatch refuses a batch of too many messages before any of them is run.

@@ -65,7 +65,7 @@ func refusalReason(status int, err error) string {
 		return discards.InvalidCredentials
 	case errors.Is(err, auth.ErrTenant):
 		return discards.TenantNotAllowed
-	case errors.Is(err, errOtherSite):
+	case errors.Is(err, errOtherSite), errors.Is(err, errRebound):
 		return discards.OtherSite
 	case status == http.StatusForbidden:
 		return discards.WriteNotAllowed

@@ -324,6 +324,7 @@ func (a *App) listen() (*server.Server, error) {
 		HeaderTimeout: set.HeaderTimeout, ReadTimeout: set.ReadTimeout, WriteTimeout: set.WriteTimeout, IdleTimeout: set.IdleTimeout,
 		Sockets: a.env.Network,
 	}
+	cfg.AlsoIPv6Loopback = a.cfg.ChoseLoopback() && set.HTTP.Network == "tcp"
 	if set.HTTP.TLS != nil {
 		var err error
 		if cfg.TLS, err = a.serverTLS("http", set.HTTP.TLS); err != nil {
@@ -421,6 +422,7 @@ func (a *App) Run(ctx context.Context) error {
 	waiting.Go(func() { a.checkLokiWAL(starting) })
 	waiting.Go(func() { a.checkRestore(starting) })
 	a.logger.Info("logstore started", "version", a.build.Version, "http", srv.Addr(), "grpc", grpcAddr, "target", a.cfg.Target)
+	a.logHowToOpen(srv.Addrs())
 	a.logPorts(srv.Addr(), grpcAddr)
 	parts.Wait(a.stopping.c)
 	started() // cancels what still waits for the start, also if ctx has not ended

@@ -16,7 +16,7 @@ func (a *App) address(httpAddr, path string) string {
 		scheme = "https://"
 	}
 	host, port, err := net.SplitHostPort(httpAddr)
-	if ip := net.ParseIP(host); err != nil || ip == nil || ip.IsUnspecified() {
+	if ip := net.ParseIP(host); err != nil || ip == nil || ip.IsUnspecified() || a.cfg.ChoseLoopback() {
 		host = "localhost"
 	}
 	return scheme + net.JoinHostPort(host, port) + strings.TrimSuffix(a.set.API.PathPrefix, "/") + path
@@ -39,6 +39,15 @@ const (
 	openToNetwork      = "everybody on the network"
 	openToCertificates = "the holders of a client certificate"
 )
+
+// logHowToOpen explains why other machines cannot connect, if the HTTP port listens on loopback alone.
+func (a *App) logHowToOpen(httpAddrs []string) {
+	if !slices.ContainsFunc(httpAddrs, reachableFromNetwork) {
+		a.logger.Info("only this machine can connect to the HTTP port", "addresses", strings.Join(httpAddrs, ","),
+			"to_open", "add passwords (logstore.auth.file), and set server.http_listen_address or "+
+				"-server.http-listen-address=0.0.0.0")
+	}
+}
 
 // logPorts logs who can use each port. The line of the HTTP port comes last, where people look for the address of the
 // page.

@@ -50,7 +50,11 @@ type Config struct {
 	positions             positions
 	legacy                legacyStores
 	tableManagerRetention time.Duration
+	choseLoopback         bool
 }
+
+// ChoseLoopback reports whether the store listens on loopback by default, and not because an address was set.
+func (c *Config) ChoseLoopback() bool { return c.choseLoopback }
 
 // TableManagerRetention returns the age at which Loki's table manager removes index tables, or 0 if it removes none.
 // The store ignores that setting. The commands explain unindexed chunks with it.

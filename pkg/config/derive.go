@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"logstore/internal/blocks"
+	"logstore/internal/imageargs"
 	"logstore/pkg/limits"
 )
 
@@ -50,6 +51,23 @@ func (d deriver) bareHosts() {
 			*host = (*host)[1 : len(*host)-1]
 		}
 	}
+}
+
+// chooseLoopback closes a store without a configuration file to the network. With a file, an unset address means all
+// interfaces, as in Loki. A cluster needs the network, and a container is reached only through the ports it publishes.
+//
+// It follows run, and is no part of Defaults, with which files are compared.
+func (d deriver) chooseLoopback() {
+	c := d.c
+	clustered := c.Ingester.Lifecycler.Ring.KVStore.Store == RingMemberlist
+	if c.positions.file != "" || d.isSet("server.http_listen_address") || clustered || imageargs.InImage() {
+		return
+	}
+	c.Server.HTTPListenAddress, c.choseLoopback = "127.0.0.1", true
+	if c.Server.HTTPListenNetwork == "tcp6" {
+		c.Server.HTTPListenAddress = "::1"
+	}
+	d.grpcAddress()
 }
 
 // grpcAddress makes the gRPC port of a store without a cluster listen where its HTTP port does. A member of a cluster

@@ -160,6 +160,8 @@ var deviations = map[string]string{
 	"ingester.lifecycler.id":                                              "the ring takes the host's name",
 	"common.ring.instance_id":                                             "the ring takes the host's name",
 	"limits_config.reject_old_samples":                                    "whoever tries the store without a file pushes old logs",
+	"server.http_listen_address":                                          "without a file, the store is closed to the network",
+	"server.grpc_listen_address":                                          "it follows the HTTP address",
 	"limits_config.discover_service_name":                                 "the table has no items of lists",
 	"limits_config.log_level_fields":                                      "the table has no items of lists",
 	"distributor.otlp_config.default_resource_attributes_as_index_labels": "the table has no items of lists",

@@ -96,6 +96,7 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 	derived := newDeriver(&c)
 	d.mergeSidecar(&c)
 	derived.run()
+	derived.chooseLoopback()
 	ignoredBlocks := derived.chooseBlocks()
 	c.validate(collect(&d.errs, &c.positions))
 	if len(d.errs) > 0 {

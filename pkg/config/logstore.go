@@ -14,7 +14,7 @@ type Logstore struct {
 	LenientPush bool `loki:"lenient_push"`
 	// SyncPushes syncs the WAL to disk before a push is acknowledged.
 	SyncPushes bool `loki:"sync_pushes"`
-	// AllowedOrigins are the hosts of web pages, besides the store's own, that may tail logs.
+	// AllowedOrigins are the hosts of web pages, besides the store's own, that may tail logs and change data.
 	AllowedOrigins []string `loki:"allowed_origins,list"`
 	// AllTenantsQueries lets "*" in X-Scope-OrgID of a query stand for every tenant that the user may read.
 	AllTenantsQueries bool `loki:"all_tenants_queries"`

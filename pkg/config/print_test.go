@@ -134,13 +134,14 @@ func TestModes(t *testing.T) {
 		require.NoError(t, setup.Config.WriteYAML(&out, mode))
 		return out.String()
 	}
-	require.Equal(t, "limits_config:\n  max_line_size: 1KB\n  reject_old_samples: false\nserver:\n  http_listen_port: 1\n", write(ModeDiff))
+	const loopback = "server:\n  grpc_listen_address: 127.0.0.1\n  http_listen_address: 127.0.0.1\n"
+	require.Equal(t, "limits_config:\n  max_line_size: 1KB\n  reject_old_samples: false\n"+loopback+"  http_listen_port: 1\n", write(ModeDiff))
 	require.Contains(t, write(ModeDefaults), "  http_listen_port: 3100\n")
 	require.Contains(t, write(ModeEffective), "  http_listen_port: 1\n")
 	require.ErrorContains(t, setup.Config.WriteYAML(&strings.Builder{}, "dif"), `unknown mode "dif"`)
 
 	setup, err = Load(nil, noEnv)
 	require.NoError(t, err)
-	require.Equal(t, "limits_config:\n  reject_old_samples: false\n", write(ModeDiff))
+	require.Equal(t, "limits_config:\n  reject_old_samples: false\n"+loopback, write(ModeDiff))
 	require.NotEqual(t, limits.Limits{}, setup.Config.Limits.Limits)
 }

@@ -100,7 +100,8 @@ func TestVerifySockets(t *testing.T) {
 func TestGRPCFollowsHTTPWithoutACluster(t *testing.T) {
 	const local = "-server.http-listen-address=127.0.0.1 "
 	for flags, want := range map[string]string{
-		"":                                     "tcp :9095",
+		"":                                     "tcp 127.0.0.1:9095",
+		"-server.http-listen-address=":         "tcp :9095",
 		local:                                  "tcp 127.0.0.1:9095",
 		local + "-server.grpc-listen-address=": "tcp 127.0.0.1:9095",
 		local + "-server.grpc-listen-address=0.0.0.0": "tcp 0.0.0.0:9095",

@@ -1,0 +1,44 @@
+package api_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/api"
+)
+
+func TestLocalHostsOnly(t *testing.T) {
+	cfg := api.DefaultConfig
+	cfg.AllowedOrigins = []string{"friend.test:3100"}
+	anyHost := apiWith(t, cfg, nil)
+	cfg.LocalHostsOnly = true
+	a := apiWith(t, cfg, nil)
+
+	browsers := [][]string{
+		{"User-Agent", chrome},
+		{"User-Agent", chrome, "Authorization", "Bearer any", "X-Forwarded-Host", "localhost:3100"},
+		{"User-Agent", "curl/8.5.0", "Accept-Language", ""}, // The page has chosen both values.
+	}
+	for _, headers := range browsers {
+		for _, route := range a.Routes() {
+			w := ask(a, route.Method, "http://evil.test:3100"+pathOf(route), "", "a", headers...)
+			require.Equal(t, http.StatusForbidden, w.Code, "%s %s %v", route.Method, route.Path, headers)
+			require.Contains(t, w.Body.String(), "logstore.allowed_origins")
+		}
+		for host, want := range map[string]int{
+			"localhost:3100": 200, "LOCALHOST.": 200, "logs.localhost": 200, "127.0.0.1:3100": 200, "[::1]:3100": 200,
+			"friend.test:3100": 200, "localhost.evil.test": 403, "127.0.0.1.evil.test": 403, "evillocalhost": 403,
+		} {
+			require.Equal(t, want, ask(a, "GET", "http://"+host+"/ui/", "", "", headers...).Code, host)
+			require.Equal(t, http.StatusOK, ask(anyHost, "GET", "http://"+host+"/ui/", "", "", headers...).Code, host)
+		}
+	}
+	for _, script := range [][]string{
+		{"User-Agent", "curl/8.5.0"},
+		{"User-Agent", "node", "Accept-Language", "*", "Sec-Fetch-Mode", "cors"},
+	} {
+		require.Equal(t, http.StatusOK, ask(a, "GET", "http://logs.test/metrics", "", "", script...).Code, script)
+	}
+}
