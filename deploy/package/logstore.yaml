@@ -6,7 +6,7 @@ common:
 
 server:
   http_listen_port: 3100
-  # http_listen_address: 127.0.0.1 # only this machine may push and query
+  http_listen_address: 127.0.0.1 # only this machine may push and query
 
 auth_enabled: false # requests need no tenant
 limits_config:

@@ -25,7 +25,8 @@ func checkoutFile(t *testing.T, name string) string {
 
 // firstConfig returns the file of the packages without their directory and port.
 func firstConfig(t *testing.T) string {
-	return regexp.MustCompile(`(?ms)^auth_enabled.*`).FindString(checkoutFile(t, "deploy/package/logstore.yaml"))
+	text := regexp.MustCompile(`(?ms)^server:.*`).FindString(checkoutFile(t, "deploy/package/logstore.yaml"))
+	return strings.Replace(text, "  http_listen_port: 3100\n", "", 1)
 }
 
 // uncommented turns on the settings of the paragraph that has a word.

@@ -134,7 +134,8 @@ func (in *installation) keepLogs() {
 }
 
 func (in *installation) addPasswordsAndTLS() {
-	m := in.first
+	m, other := in.first, in.members[1]
+	require.Contains(in, other.run("! logstore labels -addr=http://"+m.name+":3100"), "connection refused")
 	m.run("exec <<<'correct horse'\n" + in.block(passwordsRecipe, 0))
 	in.merge(in.block(passwordsRecipe, 1))
 	cert, key := selfSigned(in.T)
@@ -146,6 +147,12 @@ func (in *installation) addPasswordsAndTLS() {
 	m.run(in.block(tlsRecipe, 1))
 	in.apply(m)
 	require.Contains(in, m.run("! logstore labels"), "credentials are missing")
+
+	other.write("/tmp/ca.crt", cert)
+	fromOther := "LOKI_ADDR=https://" + m.name + ":3100 LOKI_CA_CERT_PATH=/tmp/ca.crt logstore "
+	require.Contains(in, other.run("! "+fromOther+"labels"), "credentials are missing")
+	other.run("(" + signInAsAnn + "; echo from another machine | " + fromOther + "push -label app=shop)")
+	in.lines = append(in.lines, "from another machine")
 
 	m.run(signInAsAnn)
 	m.run(codeBlocks(in.T, alertsPage, errorsRecipe)[0])

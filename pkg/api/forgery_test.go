@@ -40,11 +40,12 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 		noGet     = http.StatusMethodNotAllowed
 	)
 	browser := func(headers ...string) []string { return append(headers, "User-Agent", chrome) }
+	crossSite := func(origin string) []string { return browser("Origin", origin, "Sec-Fetch-Site", "cross-site") }
 	senders := map[string]struct {
 		headers      []string
 		get, nonGets int
 	}{
-		"another site":        {browser("Origin", "https://evil.test", "Sec-Fetch-Site", "cross-site"), otherSite, otherSite},
+		"another site":        {crossSite("https://evil.test"), otherSite, otherSite},
 		"an image over HTTPS": {browser("Sec-Fetch-Site", "cross-site"), otherSite, otherSite},
 		"a sibling domain":    {browser("Sec-Fetch-Site", "same-site"), otherSite, otherSite},
 		"plain HTTP":          {browser("Origin", "http://evil.test"), otherSite, otherSite},
@@ -53,9 +54,9 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 		// Browsers omit Origin only from a GET.
 		"an image over HTTP": {browser(), noGet, served},
 		"our page":           {browser("Origin", "http://example.com"), noGet, served},
-		"an allowed page":    {browser("Origin", "https://friend.test", "Sec-Fetch-Site", "cross-site"), noGet, served},
+		"an allowed page":    {crossSite("https://friend.test"), noGet, served},
 		"behind a gateway":   {browser("Origin", "http://logs.test", "X-Forwarded-Host", "logs.test"), noGet, served},
-		"Grafana's proxy":    {[]string{"User-Agent", "Grafana/12.2.0", "Sec-Fetch-Site", "same-origin"}, noGet, served},
+		"Grafana's proxy":    {[]string{"User-Agent", "Grafana/12", "Sec-Fetch-Site", "same-origin"}, noGet, served},
 		"a script":           {[]string{"User-Agent", "curl/8.5.0"}, served, served},
 	}
 	cfg := api.DefaultConfig
