@@ -46,7 +46,7 @@ schema_config:
   - {from: 2099-02-01, store: boltdb-shipper, object_store: gcs, schema: v13, index: {prefix: index_, period: 24h}}
   - {from: 2099-03-01, store: boltdb-shipper, object_store: azure, schema: v13, index: {prefix: index_, period: 24h}}
 logstore:
-  auth: {file: DIR/users.yaml}
+  auth: {file: DIR/users.yaml, cluster_secret: s3cret}
   ingest_rules: {file: DIR/ingest-rules.yaml}
   syslog: {listen_udp: "127.0.0.1:0"}
 `

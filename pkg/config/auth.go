@@ -84,15 +84,10 @@ func parseUsers(file string, text []byte, single bool) (auth.File, error) {
 }
 
 // authWarnings warns about access that the authentication of the HTTP API does not protect.
-func (c *Config) authWarnings(warn func(format string, args ...any), gossip bool) {
+func (c *Config) authWarnings(warn func(format string, args ...any)) {
 	s, a := &c.Server, &c.Logstore.Auth
 	if a.File == "" {
 		return
-	}
-	if gossip && !s.GRPCTLSConfig.VerifiesClients() && a.ClusterSecret == "" {
-		warn("logstore.auth protects only HTTP: anyone who can reach the gRPC port %d can read and write all "+
-			"tenants. Set logstore.auth.cluster_secret, or server.grpc_tls_config "+
-			"with client_auth_type RequireAndVerifyClientCert", s.GRPCListenPort)
 	}
 	if !s.HTTPTLSConfig.Enabled() {
 		warn("logstore.auth without server.http_tls_config: passwords and tokens can be read on the network unless a " +

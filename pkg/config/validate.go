@@ -204,7 +204,7 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 				cache.Path, r.DB)
 		}
 	}
-	c.authWarnings(warn, gossip)
+	c.authWarnings(warn)
 	if isSet("ruler.enable_sharding") && c.Ruler.EnableSharding && c.Ruler.Ring.KVStore.Store == RingInMemory && gossip {
 		warn("ruler.enable_sharding is set, but the store of ruler.ring is inmemory: rule groups are sharded " +
 			"over the cluster's memberlist ring instead")

@@ -11,6 +11,7 @@ import (
 
 	"logstore/internal/blocks"
 	"logstore/internal/network"
+	"logstore/internal/secretproof"
 )
 
 // Config configures what a member announces of itself, and its life cycle.
@@ -58,6 +59,9 @@ type Config struct {
 	// ForgetAfter is the time after which an unhealthy member is removed from the ring; 0: never. One that may have
 	// unreplicated data (Deps.Holds) is kept for ForgetHolderAfter, if that is longer.
 	ForgetAfter, ForgetHolderAfter time.Duration
+
+	// Keys are the cluster secrets. With a Secret, the ring admits only members that prove one of them.
+	Keys secretproof.Keys
 
 	// Gossip configures how members find each other; nil: the process is the only member.
 	Gossip *Gossip

@@ -47,6 +47,8 @@
 // its own clock. Gossip is hashicorp/memberlist over TCP (transport.go). Loki
 // cannot take part in it, but is recognized (lokis.go).
 //
+// With a cluster secret, only the processes that prove it are members (admission.go).
+//
 // # Placement of streams
 //
 // token_generator.go chooses tokens so that equal members own equal parts. snapshot.go finds the replicas by probes, so

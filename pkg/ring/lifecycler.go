@@ -36,6 +36,9 @@ func (r *Ring) runLifecycler(ctx context.Context) error {
 	go func() { kept <- r.runHeartbeat(run) }()
 	var wg sync.WaitGroup
 	wg.Go(func() { r.gossip.rejoin(run) })
+	if r.cfg.Keys.Secret != "" {
+		wg.Go(func() { r.runAdmission(run) })
+	}
 	if !r.isTokenless() {
 		wg.Go(func() { r.rebalance(run) })
 	}
@@ -92,6 +95,7 @@ func (r *Ring) becomeActive(ctx context.Context) error {
 	if err := r.claim(ctx); err != nil {
 		return err
 	}
+	r.awaitCandidates(ctx)
 	select {
 	case <-r.activated:
 	case <-ctx.Done():

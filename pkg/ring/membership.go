@@ -25,10 +25,13 @@ func (r *Ring) receive(entries []memberEntry) (news []memberEntry) {
 	visible := false
 	for _, e := range entries {
 		if r.isOwn(e.ID) {
+			if !r.isProved(e.process(), e.Body.Build) {
+				e.Body.Incarnation = 0 // The entry is superseded, but its process cannot take the ID.
+			}
 			r.receiveOwnLocked(e)
 			continue
 		}
-		if r.obsoleteLocked(e, now) {
+		if r.obsoleteLocked(e, now) || e.Body.Version > 0 && !r.admitsLocked(e.process(), e.Body.Build, e) {
 			continue
 		}
 		_, known := r.state[e.ID]
@@ -184,7 +187,7 @@ func (r *Ring) healthyLocked(e memberEntry, now time.Time) bool {
 func (r *Ring) memberLocked(e memberEntry, now time.Time) Member {
 	b := e.Body
 	m := Member{
-		ID: e.ID, Addr: b.Addr, HTTPAddr: b.HTTPAddr, Zone: b.Zone, Version: b.Build, State: b.State, Tokens: b.Tokens,
+		ID: e.ID, Addr: b.Addr, HTTPAddr: b.HTTPAddr, Zone: b.Zone, Version: withoutProof(b.Build), State: b.State, Tokens: b.Tokens,
 		Registered: time.UnixMilli(int64(b.Registered)), Self: r.isOwn(e.ID), Heartbeat: now,
 		Healthy: r.healthyLocked(e, now),
 		Roles:   r.gossip.rolesOf(b.Incarnation),

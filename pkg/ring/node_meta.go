@@ -26,7 +26,7 @@ func appendMeta(e *memberEntry, roles Roles) []byte {
 	b = appendText(appendText(append(b, 0, byte(roles)), e.ID), e.Body.Addr)
 	whole := appendText(appendText(appendText(b, e.Body.HTTPAddr), e.Body.Zone), e.Body.Build)
 	if len(whole) > memberlist.MetaMaxSize {
-		return append(b, 0, 0, 0)
+		return appendText(append(b, 0, 0), e.Body.Build[len(withoutProof(e.Body.Build)):])
 	}
 	return whole
 }

@@ -41,7 +41,7 @@ func (r *Ring) loadMembers() {
 		return
 	}
 	for _, e := range entries {
-		if e.ID == r.cfg.ID || e.Body.State < Active || e.Body.State == Left {
+		if e.ID == r.cfg.ID || e.Body.State < Active || e.Body.State == Left || !r.admitsLocked(e.process(), e.Body.Build, e) {
 			continue
 		}
 		r.state[e.ID] = e

@@ -84,7 +84,7 @@ func (r *Ring) GossipStatus() *GossipStatus {
 	for _, e := range r.state.entries() {
 		member[e.Body.Incarnation] = e.ID
 		entry := GossipEntry{
-			ID: e.ID, State: e.Body.State.String(), Version: time.UnixMilli(int64(e.Body.Version)).UTC(), Build: e.Body.Build,
+			ID: e.ID, State: e.Body.State.String(), Version: time.UnixMilli(int64(e.Body.Version)).UTC(), Build: withoutProof(e.Body.Build),
 			Beat: time.UnixMilli(int64(e.Beat)).UTC(), Heard: time.Now().UTC(), Tokens: len(e.Body.Tokens),
 		}
 		if w := r.watch[e.ID]; w != nil {

@@ -27,6 +27,7 @@ func (r *Ring) isOwn(id string) bool { return id == r.cfg.ID && !r.isTokenless()
 // enterTokenless makes the member ACTIVE as soon as it knows a member that holds lines. Before that it could not know
 // whom its queries miss, or whom the compactor has to wait for.
 func (r *Ring) enterTokenless(ctx context.Context) error {
+	r.awaitCandidates(ctx)
 	for {
 		changed := r.Changed()
 		if len(r.snapshot.Load().members) > 0 {
@@ -46,6 +47,10 @@ func (r *Ring) enterTokenless(ctx context.Context) error {
 func (r *Ring) tokenlessLocked(now time.Time) []Member {
 	byAddr := map[string]Member{}
 	for _, m := range r.gossip.tokenless(now) {
+		if !r.admitsLocked(process{m.ID, m.Addr, m.Incarnation}, m.Version, memberEntry{}) {
+			continue
+		}
+		m.Version = withoutProof(m.Version)
 		if other, ok := byAddr[m.Addr]; !ok || other.Registered.Before(m.Registered) {
 			byAddr[m.Addr] = m
 		}
@@ -76,7 +81,7 @@ func (g *gossip) tokenless(now time.Time) []Member {
 	var out []Member
 	for incarnation := range g.alive {
 		if m := parseMeta(g.alive[incarnation].Meta); !m.Roles.Has(Write) {
-			m.State, m.Healthy, m.Heartbeat = Active, true, now
+			m.State, m.Healthy, m.Heartbeat, m.Incarnation = Active, true, now, incarnation
 			m.Registered = time.UnixMilli(int64(incarnation >> incarnationRandomBits))
 			out = append(out, m)
 		}

@@ -35,6 +35,8 @@ type record struct {
 	spread
 	// Unrecorded is set if the member acknowledges writes whose placements are not in its record.
 	Unrecorded bool `json:"unrecorded,omitempty"`
+	// Proves is set by the releases that prove the cluster secret to their peers.
+	Proves bool `json:"proves,omitempty"`
 	// Left is set if the process has ended with all its lines in the bucket, or transferred to other members.
 	Left bool `json:"left,omitempty"`
 	// Ends counts the placements of the member that have ended, and its other statements that lines are stored.

@@ -79,8 +79,8 @@ var (
 	oneFrameDesc = grpc.StreamDesc{ServerStreams: true}
 )
 
-// identity returns the headers that authenticate this member to others.
-func (p *Pool) identity() []string {
+// clusterNames returns the headers that name the cluster.
+func (p *Pool) clusterNames() []string {
 	var pairs []string
 	// Older versions read only the first one.
 	for _, cluster := range []string{p.cfg.Cluster, p.cfg.OtherCluster} {
@@ -88,10 +88,16 @@ func (p *Pool) identity() []string {
 			pairs = append(pairs, headerCluster, cluster)
 		}
 	}
-	// The same holds for secrets, and members without the new secret accept only the old one.
+	return pairs
+}
+
+// identity returns the headers that authenticate this member to others.
+func (p *Pool) identity() []string {
+	pairs := p.clusterNames()
+	// Older versions read only the first secret, and members without the new secret accept only the old one.
 	for _, secret := range []string{p.cfg.OldSecret, p.cfg.Secret} {
 		if secret != "" {
-			pairs = append(pairs, headerSecret, secret)
+			pairs = append(pairs, headerSecret, secret, headerProves, "1")
 		}
 	}
 	return pairs

@@ -16,6 +16,8 @@
 // The tenant and the deadline of the context are sent with every call. errors.Is finds errors of the remote handler
 // that are registered with RegisterError. Calls of the local member run the handler directly.
 //
+// With a secret, the pool connects only to peers that prove it (proof.go).
+//
 // # Failure detection
 //
 // A peer is down after the first call that cannot reach it, or after two pings without an answer. It is up again when

@@ -150,7 +150,7 @@ func (p *Pool) probe(ctx context.Context, m *peer) bool {
 		}
 		if err := p.pingOnce(within, m); err == nil {
 			return true
-		} else if Refused(err) {
+		} else if m.refusal() != nil {
 			p.fail(m, Unresponsive, err)
 			return false
 		}

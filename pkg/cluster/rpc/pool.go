@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -115,7 +116,7 @@ func (p *Pool) peer(addr string) (*peer, error) {
 	m.pushStream.pool, m.pushStream.peer = p, m
 	m.alive, m.kill = context.WithCancel(context.Background())
 	for i := range m.conns {
-		conn, err := grpc.NewClient("passthrough:///"+addr, p.dialOptions()...)
+		conn, err := grpc.NewClient("passthrough:///"+addr, p.dialOptions(p.dialProved)...)
 		if err != nil {
 			return nil, fmt.Errorf("call to %s: %w: %w", addr, ErrUnreachable, err)
 		}
@@ -125,7 +126,7 @@ func (p *Pool) peer(addr string) (*peer, error) {
 	return m, nil
 }
 
-func (p *Pool) dialOptions() []grpc.DialOption {
+func (p *Pool) dialOptions(dial func(context.Context, string) (net.Conn, error)) []grpc.DialOption {
 	c := p.cfg.Client
 	creds := insecure.NewCredentials()
 	if c.TLS != nil {
@@ -138,7 +139,7 @@ func (p *Pool) dialOptions() []grpc.DialOption {
 	}
 	return []grpc.DialOption{
 		grpc.WithTransportCredentials(creds), grpc.WithDefaultCallOptions(call...), grpc.WithDisableServiceConfig(), grpc.WithNoProxy(),
-		grpc.WithContextDialer(p.dial), grpc.WithDisableRetry(), grpc.WithIdleTimeout(0), // see connectNow
+		grpc.WithContextDialer(dial), grpc.WithDisableRetry(), grpc.WithIdleTimeout(0), // see connectNow
 		grpc.WithInitialWindowSize(windowSize), grpc.WithInitialConnWindowSize(4 * windowSize),
 		grpc.WithReadBufferSize(bufferSize), grpc.WithWriteBufferSize(bufferSize),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: max(10*time.Second, p.cfg.Server.MinPing), Timeout: 5 * time.Second}),

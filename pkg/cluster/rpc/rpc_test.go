@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,6 +58,7 @@ func listen(t *testing.T, addr string) net.Listener {
 
 func serveMember(t *testing.T, cfg Config, l net.Listener) *member {
 	t.Helper()
+	cfg.Addr = cmp.Or(cfg.Addr, l.Addr().String())
 	s, err := NewServer(cfg, prometheus.NewRegistry(), discard)
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -317,7 +319,7 @@ func TestFirstCallAfterReturn(t *testing.T) {
 		}
 		return p.dial(ctx, addr)
 	})
-	late, err := grpc.NewClient("passthrough:///"+m.addr, append(p.dialOptions(), early)...)
+	late, err := grpc.NewClient("passthrough:///"+m.addr, append(p.dialOptions(p.dial), early)...)
 	require.NoError(t, err)
 	require.NoError(t, other.conns[connCall].Close())
 	other.conns[connCall] = late
@@ -341,22 +343,20 @@ func TestOtherCluster(t *testing.T) {
 	require.ErrorIs(t, err, ErrCluster)
 }
 
-// TestSecret checks that calls and pings with a wrong secret are rejected; a member without a secret accepts all of them.
+// TestSecret checks that calls and pings without the secret, or with a wrong one, are rejected.
 func TestSecret(t *testing.T) {
 	cfg, wrong := testConfig(), testConfig()
 	cfg.Secret, wrong.Secret = "s3cret", "s3cre"
-	m, open := startMember(t, cfg), startMember(t, testConfig())
+	m := startMember(t, cfg)
 	handlers(m.Server)
-	handlers(open.Server)
 	_, err := startPool(t, cfg, nil).Call(t.Context(), m.addr, "echo", nil)
 	require.NoError(t, err)
 	for _, other := range []Config{testConfig(), wrong} {
+		other.OldSecret, other.Secret = other.Secret, "" // The caller sends its secret, and asks for no proof.
 		_, err = startPool(t, other, nil).Call(t.Context(), m.addr, "echo", nil)
 		require.ErrorIs(t, err, ErrSecret)
 		require.NotContains(t, err.Error(), "s3cret")
 	}
-	_, err = startPool(t, cfg, nil).Call(t.Context(), open.addr, "echo", nil)
-	require.NoError(t, err)
 }
 
 // TestNewSecret gives members a new secret one after the other: at each step all of them accept each other's calls.
@@ -379,7 +379,8 @@ func TestNewSecret(t *testing.T) {
 	handlers(m.Server)
 	p := startPool(t, before, nil)
 	_, err := p.Call(t.Context(), m.addr, "echo", nil)
-	require.True(t, Refused(err))
+	require.Error(t, err)
+	require.True(t, p.Refuses(m.addr))
 	p.ReportSlow(m.addr) // now it is pinged
 	require.Eventually(t, func() bool { return p.Refuses(m.addr) && p.Health(m.addr) == Unavailable }, eventually, tick)
 	require.Equal(t, Unresponsive, p.PeerState(t.Context(), m.addr))

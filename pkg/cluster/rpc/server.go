@@ -54,6 +54,8 @@ type Server struct {
 	health  *health.Server
 	// stopping is closed when push streams must end.
 	stopping chan struct{}
+	// olderCallers has the time of the last call from each IP address of a member that cannot prove the secret.
+	olderCallers sync.Map
 
 	mu       sync.RWMutex
 	handlers map[string]StreamHandler
@@ -164,9 +166,14 @@ func (s *Server) run(ctx context.Context, name string, stream grpc.ServerStream)
 		return fmt.Errorf("%w: this member belongs to %q, the caller to %q",
 			ErrCluster, s.cfg.Cluster, strings.Join(theirs, ", "))
 	}
+	if name == proveName {
+		proof := s.cfg.keys().Prove(proveName, s.cfg.Addr, first(md, headerChallenge))
+		return sendMessage(stream, []byte(proof), s.cfg.frameSize())
+	}
 	if !s.cfg.acceptsSecret(md.Get(headerSecret)) {
 		return ErrSecret
 	}
+	s.noteOlderCaller(ctx, md)
 	if id := first(md, headerTenant); id != "" {
 		ctx = tenant.Inject(ctx, id)
 	}

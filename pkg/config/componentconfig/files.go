@@ -55,6 +55,7 @@ func (s *Settings) files(machine Host) error {
 		}
 	}
 	check("logstore.auth.file", s.cfg.CheckUsers())
+	check("logstore.auth.file", s.checkClosed())
 	rules, err := s.IngestRules.Read()
 	check("logstore.ingest_rules.file", err)
 	if rules != nil {

@@ -2,6 +2,7 @@ package componentconfig
 
 import (
 	"cmp"
+	"errors"
 	"path/filepath"
 	"strings"
 	"time"
@@ -17,6 +18,24 @@ type GossipTLS struct {
 	ClientTLS
 	MinVersion   uint16
 	CipherSuites []uint16
+}
+
+// hasMutualTLS reports whether only the holders of a certificate can gossip, call this member, and be called by it.
+func (s *Settings) hasMutualTLS() bool {
+	gossip, server, client := s.GossipTLS, &s.cfg.Server.GRPCTLSConfig, s.MemberTLS
+	return gossip != nil && gossip.CAFile != "" && !gossip.Insecure &&
+		server.VerifiesClients() && client != nil && !client.Insecure
+}
+
+// checkClosed returns an error if anybody could join a cluster that has users, and so bypass their passwords.
+func (s *Settings) checkClosed() error {
+	if !s.Clustered || s.cfg.Logstore.Auth.File == "" || s.RPC.Secret != "" || s.hasMutualTLS() {
+		return nil
+	}
+	return errors.New("anybody on the network could join this cluster and read all lines without a password: set " +
+		"logstore.auth.cluster_secret to the same long random string on all members, and restart them together. " +
+		"Or use mutual TLS with your own CA in server.grpc_tls_config, ingester_client.grpc_client_config and " +
+		"memberlist")
 }
 
 // ring builds the settings of the ring and of the calls between members.
@@ -39,6 +58,7 @@ func (m *builder) ring() {
 		}
 		c.MembersFile = filepath.Join(m.cfg.Common.PathPrefix, "members")
 		c.Gossip = m.gossip()
+		c.Keys.Secret, c.Keys.OldSecret = m.cfg.Logstore.Auth.ClusterSecret, m.cfg.Logstore.Auth.OldClusterSecret
 	}
 	c.Roles = m.roles()
 	m.Ring = c

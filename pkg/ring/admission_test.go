@@ -1,0 +1,158 @@
+package ring
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/secretproof"
+)
+
+var clusterKeys = secretproof.Keys{Secret: "s3cret"}
+
+func keyedConfig(n *fakeNetwork, number int, roles Roles, keys secretproof.Keys) Config {
+	cfg := testConfig(n, number)
+	cfg.Roles, cfg.Keys, cfg.Build = roles, keys, "1.0"
+	return cfg
+}
+
+// launchVouching runs a member that takes the processes for older members for which isOlder holds.
+func launchVouching(t *testing.T, cfg Config, isOlder func(Member) bool) *node {
+	r, err := New(cfg, Deps{Vouches: func(_ context.Context, m Member, _ time.Time) bool { return isOlder(m) }})
+	require.NoError(t, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	n := &node{Ring: r, t: t, stop: cancel, done: make(chan error, 1)}
+	go func() { n.done <- r.Run(ctx); close(n.done) }()
+	t.Cleanup(func() { endAll(n) })
+	r.Activate()
+	return n
+}
+
+func TestStrangersStayOutside(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		long := keyedConfig(n, 3, Read, clusterKeys)
+		long.Zone = strings.Repeat("z", 500) // The metadata have no room for it, but keep the proof.
+		members := []*node{
+			launch(t, keyedConfig(n, 1, 0, clusterKeys)), launch(t, keyedConfig(n, 2, 0, clusterKeys)), launch(t, long),
+		}
+		launch(t, keyedConfig(n, 4, 0, secretproof.Keys{}))
+		launch(t, keyedConfig(n, 5, 0, secretproof.Keys{Secret: "wrong"}))
+		launch(t, keyedConfig(n, 6, Read|Backend, secretproof.Keys{}))
+		time.Sleep(2 * time.Minute)
+		for _, m := range members {
+			require.Equal(t, all("ACTIVE", "member-1", "member-2"), m.states())
+			require.Equal(t, []string{"member-3"}, idsOf(m.Tokenless()))
+			require.Equal(t, []string{"member-1", "member-2"}, idsOf(m.JobRunners()))
+			require.Equal(t, "1.0", m.Members()[0].Version)
+			require.Equal(t, 3, strings.Count(m.log.String(), "has not proved the cluster secret"))
+		}
+	})
+}
+
+func TestProofIsBoundToItsProcess(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		a, b := launch(t, keyedConfig(n, 1, 0, clusterKeys)), launch(t, keyedConfig(n, 2, 0, clusterKeys))
+		time.Sleep(time.Minute)
+		b.mu.Lock()
+		genuine := b.self
+		b.mu.Unlock()
+		for _, change := range []func(*memberEntry){
+			func(e *memberEntry) { e.ID = "stranger" },
+			func(e *memberEntry) { e.Body.Addr = "10.0.9.9:9095" },
+			func(e *memberEntry) { e.Body.Incarnation++ },
+		} {
+			e := genuine
+			e.Body.Version++
+			change(&e)
+			require.Empty(t, a.receive([]memberEntry{e}))
+		}
+		genuine.Body.Version++
+		require.Len(t, a.receive([]memberEntry{genuine}), 1)
+	})
+}
+
+func TestStrangerTakesNoName(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		a := launch(t, keyedConfig(n, 1, 0, clusterKeys))
+		namesake := keyedConfig(n, 3, 0, secretproof.Keys{})
+		namesake.ID = "member-2"
+		launch(t, namesake)
+		time.Sleep(time.Minute)
+		b := launch(t, keyedConfig(n, 2, 0, clusterKeys))
+		time.Sleep(time.Minute)
+		require.NoError(t, b.Ready())
+		require.Equal(t, all("ACTIVE", "member-1", "member-2"), a.states())
+		require.Equal(t, b.Self().Addr, a.Members()[1].Addr)
+	})
+}
+
+func TestRotationKeepsTheRingWhole(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		nodes := make([]*node, 3)
+		for _, keys := range []secretproof.Keys{{Secret: "a"}, {Secret: "b", OldSecret: "a"}, {Secret: "b"}} {
+			for i, roles := range []Roles{0, 0, Read} {
+				if nodes[i] != nil {
+					nodes[i].end()
+				}
+				nodes[i] = launch(t, keyedConfig(n, i+1, roles, keys))
+				time.Sleep(time.Minute)
+				if nodes[2] == nil {
+					continue
+				}
+				for _, m := range nodes {
+					require.Equal(t, all("ACTIVE", "member-1", "member-2"), m.states())
+					require.Len(t, m.Tokenless(), 1)
+				}
+			}
+		}
+	})
+}
+
+// Members without keys gossip as release 0.15.0 does.
+func TestOlderMembersAreAdmitted(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		var none secretproof.Keys
+		writer, reader := launch(t, keyedConfig(n, 2, 0, none)), launch(t, keyedConfig(n, 3, Read, none))
+		stranger := launch(t, keyedConfig(n, 4, 0, none))
+		cfg := keyedConfig(n, 1, 0, none)
+		cfg.MembersFile = filepath.Join(t.TempDir(), "members")
+		m := launch(t, cfg)
+		time.Sleep(time.Minute)
+		require.Len(t, m.Members(), 3)
+		m.end()
+
+		var called atomic.Bool
+		cfg.Keys = clusterKeys
+		m = launchVouching(t, cfg, func(m Member) bool { return called.Load() && m.ID != "member-4" })
+		time.Sleep(admissionTimeout / 2)
+		require.Equal(t, all("PENDING", "member-1"), m.states(), "it waits, and does not trust its file")
+		called.Store(true)
+		time.Sleep(7 * time.Minute)
+		require.Equal(t, all("ACTIVE", "member-1", "member-2"), m.states())
+		require.Equal(t, []string{"member-3"}, idsOf(m.Tokenless()))
+		require.Equal(t, "ACTIVE", writer.states()["member-1"])
+		require.True(t, m.HasOlderAt(writer.Self().Addr))
+		require.True(t, m.HasOlderAt(reader.Self().Addr))
+		require.False(t, m.HasOlderAt(stranger.Self().Addr))
+
+		// The record of the writer would vouch for its name and incarnation at any address.
+		writer.mu.Lock()
+		moved := writer.self
+		writer.mu.Unlock()
+		moved.Body.Version, moved.Body.Addr = moved.Body.Version+1, stranger.Self().Addr
+		m.receive([]memberEntry{moved})
+		time.Sleep(10 * time.Second)
+		require.Equal(t, writer.Self().Addr, m.Members()[1].Addr)
+
+		addr := writer.Self().Addr
+		writer.end()
+		time.Sleep(7 * time.Minute)
+		require.Equal(t, all("ACTIVE", "member-1"), m.states())
+		require.False(t, m.HasOlderAt(addr))
+	})
+}
