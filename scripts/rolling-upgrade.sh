@@ -25,6 +25,11 @@ for old; do
 		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
 			go test -v -count=1 -vet=off -run 'TestTimestampsBesideOldMembers$' ./integration/upgrade
 	fi
+	# The last release that cannot prove the cluster secret must stay in the ring.
+	if [[ $old == cfb82018 ]]; then
+		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
+			go test -v -count=1 -vet=off -timeout 30m -run 'TestUpgradeWithSecret$' ./integration/upgrade
+	fi
 	# Only this release merges the state of several stores.
 	if [[ $old == 3105c58e ]]; then
 		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
