@@ -123,6 +123,8 @@ type App struct {
 	unshared *unsharedState
 	// mayMissDeletes is set until the peers are expected to send this member their new delete requests.
 	mayMissDeletes atomic.Bool
+	// deletesNote is nil without a write-ahead log.
+	deletesNote *deletesNote
 	// tasks run in the background for requests that do not wait for them.
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
@@ -386,6 +388,10 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("ring", a.ring.Run)
 	parts.Start("peers", a.runPeers)
 	a.readDeletes(ctx)
+	if a.applyMissedDeletes(ctx) != nil { // The process stops, and must neither upload nor hand over its lines.
+		stopped := parts.Stop("ring", "peers", "caches", "ingest rules", "limits", "disk", "tracing")
+		return errors.Join(stopped, srv.Close(), calls.Close(), a.unlock())
+	}
 	parts.Start("deletes", a.runState)
 	parts.Start("shipper", a.runIndex)
 	if a.writes() {

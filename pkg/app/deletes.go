@@ -31,6 +31,7 @@ func (a *App) newDeletes() (err error) {
 	}
 	a.requests, err = deletes.New(cfg, deletes.Deps{
 		Purge:     a.purgeCaches,
+		Processed: a.onDeleteProcessed,
 		PeersAway: a.somePeerAway,
 		Bucket:    a.state.Deletes,
 		Unsettled: a.state.Deletes.Unsettled,
@@ -40,6 +41,7 @@ func (a *App) newDeletes() (err error) {
 		a.deletes = a.requests
 		a.mayMissDeletes.Store(a.set.Clustered)
 	}
+	a.openDeletesNote()
 	return err
 }
 

@@ -19,6 +19,7 @@ func (a *App) newWatermarks() {
 		Awaited:        func(ctx context.Context) ([]string, error) { return a.ledger.Awaited(ctx) },
 		Passed:         func() time.Time { return time.Time{} },
 		BeforeFlush:    func() {},
+		AfterFlush:     a.onBarrierFlushed,
 		PeerHandedOver: func() { a.ledger.PeerHandedOver() },
 	}
 	if a.deletes != nil {

@@ -87,11 +87,16 @@ func (d *deleteState) readDue(ctx context.Context, term *leader.Term) ([]*delete
 	due := d.requests.Due(batch)
 	known := map[string]bool{}
 	fresh := false
+	var released []string
 	for _, f := range due {
 		name := f.Part.Name()
 		known[name] = true
 		if d.applied[name] == nil {
 			fresh = true
+		}
+		// Orphans are often those of an absent member, which may have returned with more lines during the wait.
+		if until := d.heldUntil[name]; !until.IsZero() && !until.After(d.now()) {
+			fresh, released = true, append(released, name)
 		}
 	}
 	for name := range d.applied {
@@ -113,6 +118,9 @@ func (d *deleteState) readDue(ctx context.Context, term *leader.Term) ([]*delete
 		if err != nil {
 			return nil, fmt.Errorf("cannot flush in-memory logs before processing delete requests: %w", err)
 		}
+	}
+	for _, name := range released {
+		d.heldUntil[name] = time.Time{}
 	}
 	return due, nil
 }

@@ -89,3 +89,34 @@ func TestDeleteRequestReachesOrphans(t *testing.T) {
 		})
 	})
 }
+
+// The member whose crash has left an orphan may return with more lines while the request waits.
+func TestMembersFlushAgainAfterTheWaitForOrphans(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(12 * time.Hour)
+		w := newWorldIn(t, schema.StoreTSDB, func(cfg *Config, _ *limits.Limits) {
+			cfg.RetentionEnabled, cfg.DeleteDelay = true, time.Minute
+		})
+		at := time.Now().Add(-3 * 24 * time.Hour)
+		w.put("acme", app("a"), line(at, "secret"), line(at.Add(1), "only-copy"))
+		w.openReaders()
+		flushes := 0
+		w.deletes = w.newDeletes(w.bucket)
+		w.deps.Deletes = w.deletes
+		w.deps.Flush = func(context.Context) error {
+			flushes++
+			return nil
+		}
+		w.restart()
+
+		w.delete("acme", `{app="a"} |= "secret"`, at.Add(-time.Hour), at.Add(time.Hour))
+		time.Sleep(testCancelPeriod + time.Second)
+		w.run()
+		w.run()
+		require.Equal(t, "received", w.status("acme"))
+		require.Equal(t, 1, flushes)
+		w.settle()
+		require.Equal(t, "processed", w.status("acme"))
+		require.Equal(t, 2, flushes)
+	})
+}

@@ -99,6 +99,8 @@ type Deps struct {
 	PeersAway func() bool
 	// Made is called for each new part of a request that is not processed; may be nil.
 	Made func(*Filter)
+	// Processed is called whenever parts may have been processed; may be nil.
+	Processed func()
 	// Purge empties the caches that may have values of deleted lines (purge.go); may be nil.
 	Purge      func()
 	Logger     *slog.Logger
@@ -119,6 +121,8 @@ type Store struct {
 	poller    *poller.Poller
 	purge     func()
 	unsettled func() error
+	// onProcessed is Deps.Processed.
+	onProcessed func()
 	// maxMemory bounds the memory of the pending requests.
 	maxMemory membudget.Quota
 	// purgeWanted holds a value if a part was processed since the last wait for a purge began.
@@ -193,6 +197,9 @@ func New(cfg Config, deps Deps) (*Store, error) {
 	s.metrics = newMetrics(deps.Registerer, s.waiting)
 	if s.made == nil {
 		s.made = func(*Filter) {}
+	}
+	if s.onProcessed = deps.Processed; s.onProcessed == nil {
+		s.onProcessed = func() {}
 	}
 	if s.broadcast == nil {
 		s.broadcast = func([]byte) {}
@@ -296,6 +303,7 @@ func (s *Store) refresh(ctx context.Context) error {
 
 // rebuildViews rebuilds the current table and the views from what was read.
 func (s *Store) rebuildViews() {
+	defer s.onProcessed()
 	s.dirty = true
 	next := s.eventsMerged()
 	now := s.now()

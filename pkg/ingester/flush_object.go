@@ -46,7 +46,10 @@ func (f *flusher) storeObject(ctx context.Context, p *memChunk) error {
 			c, err = p.assemble(f.cfg.BlockSize)
 		}
 	}
-	if err != nil || len(c.Blocks) == 0 { // Without blocks, all of it was damaged.
+	if purge := f.purge.Load(); purge != nil && err == nil {
+		c.Chunk, err = purge.Filter(c.Chunk)
+	}
+	if err != nil || len(c.Blocks) == 0 { // Without blocks, all of it was damaged or purged.
 		return err
 	}
 	buffer := objects.Get().(*[]byte)

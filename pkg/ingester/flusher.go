@@ -43,6 +43,8 @@ type flusher struct {
 	computing chan struct{}
 	// hurryAt is set during the flush of a shutdown. From that time on, chunks are stored as they are.
 	hurryAt atomic.Pointer[time.Time]
+	// purge is set until the chunks of a replay with a purge are flushed.
+	purge atomic.Pointer[Purge]
 }
 
 // run runs the flush pipeline. It returns after ctx has ended and stop was called.

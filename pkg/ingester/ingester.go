@@ -221,8 +221,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 	err := i.newReplayer().run(ctx)
 	if err == nil {
 		i.replayed.Store(new(time.Now()))
-		i.lifecycle.enter(Running)
-		i.serve(ctx)
+		err = i.serve(ctx)
 	}
 	i.lifecycle.enter(Stopping)
 	i.SealLogs()
@@ -246,15 +245,20 @@ func (i *Ingester) Run(ctx context.Context) error {
 	return errors.Join(err, closing)
 }
 
-// serve runs the flush loop and the WAL truncation until ctx ends.
-func (i *Ingester) serve(ctx context.Context) {
+// serve runs the flush loop and the WAL truncation until ctx ends. It fails if that interrupts a purge.
+func (i *Ingester) serve(ctx context.Context) error {
 	var wg sync.WaitGroup
+	defer wg.Wait()
 	wg.Go(func() { i.flusher.runFlushLoop(ctx) })
 	if i.logs.enabled() {
 		wg.Go(func() { i.truncator.run(ctx) })
 	}
+	if err := i.finishPurge(ctx); err != nil {
+		return err
+	}
+	i.lifecycle.enter(Running)
 	<-ctx.Done()
-	wg.Wait()
+	return nil
 }
 
 func (i *Ingester) closeLogs() error {

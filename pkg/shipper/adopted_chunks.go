@@ -29,17 +29,22 @@ func (u *uploader) announceAdopted(ctx context.Context, files []*localFile) {
 
 // eachChunk calls fn with the chunks that the rows of a file name.
 func (f *localFile) eachChunk(fn func(schema.ChunkName)) error {
-	period := &f.dirs.periods[f.period]
 	return f.eachRow(func(row schema.Row) error {
-		parsed, err := period.ParseRow(row.Key, row.Value)
-		if err != nil || parsed.Kind != schema.KindChunk {
-			return nil //nolint:nilerr // Lookups ignore invalid rows, too.
-		}
-		if name, err := schema.ParseChunkKeyOf(string(parsed.Tenant), parsed.Chunk); err == nil {
+		if name, ok := f.chunkOf(row); ok {
 			fn(name)
 		}
 		return nil
 	})
+}
+
+// chunkOf returns the chunk that a row of the file names, if any. Lookups ignore invalid rows, too.
+func (f *localFile) chunkOf(row schema.Row) (name schema.ChunkName, ok bool) {
+	parsed, err := f.dirs.periods[f.period].ParseRow(row.Key, row.Value)
+	if err != nil || parsed.Kind != schema.KindChunk {
+		return name, false
+	}
+	name, err = schema.ParseChunkKeyOf(string(parsed.Tenant), parsed.Chunk)
+	return name, err == nil
 }
 
 // eachRow calls fn with the rows of all segments of a file. A row is valid during the call.

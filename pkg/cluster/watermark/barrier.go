@@ -53,7 +53,10 @@ func (t *Tracker) takeStep(ctx context.Context, s []byte) (_ cluster.None, err e
 		t.deps.PeerHandedOver()
 	default:
 		t.deps.BeforeFlush()
-		err = errors.Join(t.memory.Drain(ctx), t.uploadFlushed(ctx))
+		began := time.Now()
+		if err = errors.Join(t.memory.Drain(ctx), t.uploadFlushed(ctx)); err == nil {
+			t.deps.AfterFlush(began)
+		}
 	}
 	return cluster.None{}, err
 }

@@ -29,8 +29,8 @@
 // With a single step, a hint could reach a member after its flush, and bring back lines that a request has deleted.
 //
 // The barrier fails if a member does not take a step, has handed lines over, or has started meanwhile. It also fails
-// while a member outside the ring may have lines (completeness.Ledger.Awaited). A member that was away with hints on
-// its disk learns of the barrier from the processed delete request (Marks.Cluster), and does not replay them.
+// while a member outside the ring may have lines (completeness.Ledger.Awaited). A member that was away learns of the
+// barrier from the processed delete request: it replays no hints (Marks.Cluster), and package app purges its disk.
 //
 // Tracker.IndexBarrier is the same for index rows alone, which move only by a hand-over. The compactor passes it before
 // it removes chunks.

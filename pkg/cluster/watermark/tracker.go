@@ -56,6 +56,8 @@ type Deps struct {
 	Passed func() time.Time
 	// BeforeFlush is called before this member flushes for a barrier.
 	BeforeFlush func()
+	// AfterFlush is called when that flush has succeeded, with the time at which it began.
+	AfterFlush func(began time.Time)
 	// PeerHandedOver is called when a peer has called AnnounceHandOver.
 	PeerHandedOver func()
 }

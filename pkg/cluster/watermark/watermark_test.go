@@ -66,6 +66,7 @@ func newTestCluster(t *testing.T, n int) *testCluster {
 			Awaited:        func(context.Context) ([]string, error) { return c.awaited, nil },
 			Passed:         func() time.Time { return time.Time{} },
 			BeforeFlush:    func() {},
+			AfterFlush:     func(time.Time) {},
 			PeerHandedOver: func() { _ = m.log(m.id + " is told") },
 		})
 		m.Track(server, m, testIndex{m}, m)

@@ -1,0 +1,151 @@
+package cluster
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+	"logstore/pkg/push/wire"
+)
+
+// orders pushes, deletes and queries the lines of one stream.
+type orders struct {
+	t      *testing.T
+	begin  time.Time
+	pushed int64
+}
+
+func (o *orders) push(p *harness.Process, lines ...string) {
+	stream := wire.PushStream{Labels: `{app="shop"}`}
+	for _, line := range lines {
+		o.pushed++
+		entry := wire.PushEntry{Timestamp: o.begin.UnixNano() + o.pushed, Line: []byte(line)}
+		stream.Entries = append(stream.Entries, entry)
+	}
+	require.NoError(o.t, harness.PushProto(o.t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+}
+
+func (o *orders) deleteSecrets(p *harness.Process) {
+	request := url.Values{"query": {`{app="shop"} |= "secret"`}, "start": {fmt.Sprint(o.begin.Unix() - 1)}}
+	require.Equal(o.t, http.StatusNoContent, harness.Post(o.t, p, "/loki/api/v1/delete?"+request.Encode()))
+}
+
+func (o *orders) awaitProcessed(p *harness.Process) {
+	harness.Eventually(o.t, 2*time.Minute, "the request is processed", func() bool {
+		_, list, _ := p.Get("/loki/api/v1/delete")
+		return strings.Contains(list, "processed")
+	})
+}
+
+func (o *orders) lines(p *harness.Process) []string {
+	return harness.QueryAll(o.t, p.URL, `{app="shop"}`, o.begin, time.Now())
+}
+
+// TestReturningMemberBringsBackNoDeletedLine has a member crash with lines in its log and its hints, after the request
+// was due. The request is processed once that member is forgotten.
+func TestReturningMemberBringsBackNoDeletedLine(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t, 3,
+		"-distributor.replication-factor=3",
+		"-compactor.retention-enabled=true",
+		"-compactor.delete-request-cancel-period=1ms",
+		"-compactor.compaction-interval=1s",
+		"-ring.heartbeat-timeout=3s",
+		"-ingester.heartbeat-period=1s",
+	)
+	// The compactor's lock would outlast a crash of its holder.
+	var leader *harness.Process
+	var others []*harness.Process
+	for _, p := range c.Members {
+		if _, status, _ := p.Get("/compactor/status"); strings.Contains(status, `"owner":true`) {
+			leader = p
+		} else {
+			others = append(others, p)
+		}
+	}
+	require.Len(t, others, 2)
+	absent, blocker := others[0], others[1]
+	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
+
+	o.push(absent, "secret 1", "kept 1")
+	blocker.Kill()
+	o.deleteSecrets(leader)
+	o.push(absent, "secret 2", "kept 2")
+	require.Contains(t, filesOnDisksWith(c, "secret 2"), filepath.Join(absent.Dir, "wal/owed"))
+	absent.Kill()
+	blocker.Start()
+	id := ""
+	for i, p := range c.Members {
+		if p == absent {
+			id = fmt.Sprint("loki-", i+1)
+		}
+	}
+	harness.Eventually(t, time.Minute, "the member is forgotten", func() bool {
+		return harness.Post(t, leader, "/ring?forget="+id) < http.StatusBadRequest
+	})
+	o.awaitProcessed(leader)
+
+	absent.Start()
+	c.WaitRing(3)
+	require.NotContains(t, filesOnDisksWith(c, "secret 2"), "wal/")
+	require.Equal(t, []string{"kept 1", "kept 2"}, o.lines(absent))
+	c.FlushWait(t)
+	require.Equal(t, []string{"kept 1", "kept 2"}, o.lines(leader))
+}
+
+// TestOldDiskBringsBackNoDeletedLine restores the disk of a store from before a delete request. It has a log, and an
+// index file that was not uploaded.
+func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	disk, bucket := filepath.Join(dir, "disk"), filepath.Join(dir, "bucket")
+	p := harness.NewProcess(t, dir,
+		"-common.path-prefix="+disk,
+		"-local.chunk-directory="+bucket,
+		"-compactor.retention-enabled=true",
+		"-compactor.delete-request-cancel-period=1ms",
+		"-compactor.compaction-interval=1s",
+		"-ingester.chunks-idle-period=2s",
+		"-ingester.flush-check-period=100ms",
+	)
+	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
+	p.Start()
+	o.push(p, "secret 1", "kept 1")
+	harness.Eventually(t, time.Minute, "the idle chunk is flushed", func() bool {
+		return p.Metric("loki_ingester_memory_chunks") == 0
+	})
+	require.Positive(t, p.Metric("logstore_index_files_not_uploaded"))
+	o.push(p, "secret 2", "kept 2")
+	p.Kill()
+	require.NoError(t, exec.Command("cp", "-a", disk, disk+".old").Run())
+
+	p.Start()
+	o.deleteSecrets(p)
+	o.awaitProcessed(p)
+	// The store has seen the request processed, so a crash costs no later line.
+	o.push(p, "secret 3")
+	p.Kill()
+	p.Start()
+	require.Equal(t, []string{"kept 1", "kept 2", "secret 3"}, o.lines(p))
+	require.NoError(t, p.Stop())
+
+	// These records would hide the lines of the old chunk for some minutes.
+	require.NoError(t, os.RemoveAll(filepath.Join(bucket, "__logstore__/deletes/replaced")))
+	require.NoError(t, os.RemoveAll(disk))
+	require.NoError(t, os.Rename(disk+".old", disk))
+	p.Start()
+	require.Equal(t, []string{"kept 1", "kept 2", "secret 3"}, o.lines(p))
+	o.push(p, "secret 4")
+	p.Kill()
+	p.Start()
+	require.Equal(t, []string{"kept 1", "kept 2", "secret 3", "secret 4"}, o.lines(p))
+}
