@@ -54,50 +54,39 @@ func (o *orders) lines(p *harness.Process) []string {
 // was due. The request is processed once that member is forgotten.
 func TestReturningMemberBringsBackNoDeletedLine(t *testing.T) {
 	t.Parallel()
-	c := harness.NewCluster(t, 3,
+	c := harness.NewCluster(t, 1,
 		"-distributor.replication-factor=3",
 		"-compactor.retention-enabled=true",
 		"-compactor.delete-request-cancel-period=1ms",
 		"-compactor.compaction-interval=1s",
-		"-ring.heartbeat-timeout=3s",
+		"-ring.heartbeat-timeout=8s",
 		"-ingester.heartbeat-period=1s",
 	)
-	// The compactor's lock would outlast a crash of its holder.
-	var leader *harness.Process
-	var others []*harness.Process
-	for _, p := range c.Members {
-		if _, status, _ := p.Get("/compactor/status"); strings.Contains(status, `"owner":true`) {
-			leader = p
-		} else {
-			others = append(others, p)
-		}
+	// The compactor's lock would outlast a crash of its holder, so the members that crash run no compactor.
+	leader, absent, blocker := c.Members[0], c.Add(), c.Add()
+	for _, p := range c.Members[1:] {
+		p.Args = append(p.Args, "-target=write")
+		p.Launch()
 	}
-	require.Len(t, others, 2)
-	absent, blocker := others[0], others[1]
+	c.WaitRing(3)
 	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
 
 	o.push(absent, "secret 1", "kept 1")
 	blocker.Kill()
 	o.deleteSecrets(leader)
 	o.push(absent, "secret 2", "kept 2")
-	require.Contains(t, filesOnDisksWith(c, "secret 2"), filepath.Join(absent.Dir, "wal/owed"))
+	require.Contains(t, filesOnDisksWith(c, "secret 2"), filepath.Join(absent.Dir, "data/wal/owed"))
 	absent.Kill()
 	blocker.Start()
-	id := ""
-	for i, p := range c.Members {
-		if p == absent {
-			id = fmt.Sprint("loki-", i+1)
-		}
-	}
 	harness.Eventually(t, time.Minute, "the member is forgotten", func() bool {
-		return harness.Post(t, leader, "/ring?forget="+id) < http.StatusBadRequest
+		return harness.Post(t, leader, "/ring?forget=loki-2") < http.StatusBadRequest
 	})
 	o.awaitProcessed(leader)
 
 	absent.Start()
 	c.WaitRing(3)
 	require.NotContains(t, filesOnDisksWith(c, "secret 2"), "wal/")
-	require.Equal(t, []string{"kept 1", "kept 2"}, o.lines(absent))
+	require.Equal(t, []string{"kept 1", "kept 2"}, o.lines(leader))
 	c.FlushWait(t)
 	require.Equal(t, []string{"kept 1", "kept 2"}, o.lines(leader))
 }

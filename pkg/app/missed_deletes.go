@@ -130,17 +130,17 @@ func (a *App) replaceDeleted(ctx context.Context, missed deletes.Missed, name sc
 	if err != nil || rest == old {
 		return false, err
 	}
-	entries, err := a.putChunk(ctx, nil, rest)
+	entries, err := a.putChunk(ctx, rest)
 	if err != nil {
 		return false, err
 	}
 	return true, a.store.PutIndex(ctx, entries)
 }
 
-// putChunk stores the object and the skip index of a chunk, unless it is empty, and appends its index entry.
-func (a *App) putChunk(ctx context.Context, entries []schema.IndexEntry, c *chunk.Chunk) ([]schema.IndexEntry, error) {
+// putChunk stores the object and the skip index of a chunk, unless it is empty, and returns its index entry.
+func (a *App) putChunk(ctx context.Context, c *chunk.Chunk) ([]schema.IndexEntry, error) {
 	if len(c.Blocks) == 0 {
-		return entries, nil
+		return nil, nil
 	}
 	object, ref, err := chunk.Marshal(c, chunk.Options{
 		Encoding:  a.set.Ingester.Encoding,
@@ -156,7 +156,7 @@ func (a *App) putChunk(ctx context.Context, entries []schema.IndexEntry, c *chun
 	entry := schema.IndexEntry{Ref: ref, Labels: c.Labels}
 	entry.KB, entry.Entries = c.IndexSize()
 	_, err = skipIndexingWriter{a.store, a.logger}.PutObject(ctx, ref, object)
-	return append(entries, entry), err
+	return []schema.IndexEntry{entry}, err
 }
 
 // retryAtStart repeats a step without which the member must not serve, until the step succeeds or ctx ends.
