@@ -73,6 +73,7 @@ type process struct {
 	member   *member
 	endpoint *endpoint
 	term     *term
+	logs     *syncedLogs
 	cancel   context.CancelFunc
 	stopping bool
 	// leavesLines is set once the log says that the stop leaves lines on the disk.
@@ -127,12 +128,14 @@ func (w *world) load(m *member, text []byte) *config.Setup {
 // launch runs a process with a configuration, whose settings of expiry are those of a term.
 func (w *world) launch(m *member, setup *config.Setup, t *term) {
 	p := &process{world: w, member: m, endpoint: &endpoint{net: w.net, ip: m.ip}, ended: make(chan struct{})}
+	p.logs = newSyncedLogs(m.disk)
 	env := app.Environment{
 		Network:    p.endpoint,
 		OpenBucket: p.openBucket,
 		NewCache:   p.newCache,
 		TokenRand:  rand.New(rand.NewPCG(w.seed, uint64(m.index+100*m.renames))),
 		WALPlace:   m.place(),
+		WALFiles:   p.logs,
 	}
 	store, err := app.NewIn(env, setup, api.BuildInfo{}, p)
 	if err != nil {

@@ -34,6 +34,7 @@ const (
 	historiesOfState     = 10
 	historiesOfBackups   = 3
 	historiesOfStops     = 4
+	historiesOfPower     = 6
 	historiesOfShortcuts = 6
 )
 
@@ -57,7 +58,7 @@ func TestModel(t *testing.T) {
 	shortcuts := &shortcutTable{rows: map[string]map[string]int{}}
 	t.Cleanup(func() {
 		shortcuts.check(t, historiesOfFaults+historiesOfChanges+historiesOfState+historiesOfBackups+
-			historiesOfStops+historiesOfShortcuts)
+			historiesOfStops+historiesOfPower+historiesOfShortcuts)
 	})
 
 	t.Run("shortcuts", func(t *testing.T) {
@@ -89,6 +90,11 @@ func TestModel(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfStops, drawStops, []string{
 			"disks lost after a stop", "gaps accepted", "answers demanded after a scale-down",
 			"stops cut off " + inFlush, "stops cut off " + inDrain,
+		})
+	})
+	t.Run("power", func(t *testing.T) {
+		runSeeds(t, shortcuts, historiesOfPower, drawPowerFailures, []string{
+			"power failures with one replica", "power failures with several replicas",
 		})
 	})
 	t.Run("changes", func(t *testing.T) {

@@ -187,6 +187,8 @@ func (w *world) apply(op Op) {
 		w.retire(w.members[op.Members[0]])
 	case opReboot:
 		w.reboot(op)
+	case opPowerFailure:
+		w.failPower()
 	case opScaleDown:
 		w.scaleDown(op.Members, op.Fault)
 	case opStartAll:

@@ -223,6 +223,7 @@ func (a *App) newIngester() error {
 		Disk: a.disk, LogsLost: a.relockWAL,
 		LogsDamaged: a.ledger.LoseWAL,
 		Identity:    a.walIdentity,
+		FS:          a.env.WALFiles,
 		Registry:    a.registry, Log: a.logger.With("component", "ingester"),
 	}
 	deps.BarEarlierReleases = a.barEarlierReleases
@@ -236,6 +237,7 @@ func (a *App) newIngester() error {
 	}
 	if a.set.Clustered && a.set.Copies > 1 {
 		deps.Replicas = replicas{a}
+		deps.IsReplicated = func() bool { return a.ring.Healthy() > 1 }
 	}
 	var err error
 	a.ingester, err = ingester.New(a.set.Ingester, deps)

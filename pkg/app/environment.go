@@ -6,6 +6,7 @@ import (
 	"logstore/internal/network"
 	"logstore/pkg/cache"
 	"logstore/pkg/config/bucketset"
+	"logstore/pkg/wal"
 )
 
 // Environment replaces the world outside the process. The zero value is the real world. The model test runs several
@@ -21,4 +22,6 @@ type Environment struct {
 	TokenRand *rand.Rand
 	// WALPlace stands for the files of the write-ahead log and the boot of the machine: see wal.IdentityConfig.
 	WALPlace string
+	// WALFiles is the file system of the write-ahead log.
+	WALFiles wal.FS
 }

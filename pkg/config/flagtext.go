@@ -23,7 +23,9 @@ var flagDefs = sync.OnceValue(func() []flagDef {
 	c := Default()
 	for i := range defs {
 		v, _ := blocks.Lookup(reflect.ValueOf(&c).Elem(), defs[i].key)
-		defs[i].kind = v.Kind()
+		if defs[i].kind = v.Kind(); v.Kind() == reflect.Pointer {
+			defs[i].kind = v.Type().Elem().Kind()
+		}
 	}
 	return defs
 })

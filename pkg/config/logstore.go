@@ -12,8 +12,9 @@ type Logstore struct {
 	MemoryLimit int `loki:"memory_limit,bytes"`
 	// LenientPush accepts pushes of some clients that Loki rejects: timestamps that are JSON numbers.
 	LenientPush bool `loki:"lenient_push"`
-	// SyncPushes syncs the WAL to disk before a push is acknowledged.
-	SyncPushes bool `loki:"sync_pushes"`
+	// SyncPushes syncs the WAL to disk before a push is acknowledged; false never syncs it. If it is nil, a push
+	// waits for the disk only while no other member stores it.
+	SyncPushes *bool `loki:"sync_pushes"`
 	// AllowedOrigins are the hosts of web pages, besides the store's own, that may tail logs and change data.
 	AllowedOrigins []string `loki:"allowed_origins,list"`
 	// AllTenantsQueries lets "*" in X-Scope-OrgID of a query stand for every tenant that the user may read.

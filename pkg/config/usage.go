@@ -81,6 +81,9 @@ func writeFlag(out *strings.Builder, name, help string) {
 }
 
 func showDefault(v reflect.Value, f blocks.Field) string {
+	if v.Kind() == reflect.Pointer {
+		return "" // The key is unset by default, and its help says what that means.
+	}
 	text := blocks.Text(v, f)
 	if text == "" || v.Type() == reflect.TypeFor[time.Time]() || v.Kind() == reflect.Bool && text == "false" {
 		return ""

@@ -61,8 +61,9 @@ type Config struct {
 	// WALDir (wal.dir) is the directory of the logs; empty (wal.enabled: false): no logs, and a crash loses what was
 	// not flushed.
 	WALDir string
-	// WALSync makes a push wait for fsync.
-	WALSync bool
+	// WALSync makes a push wait for fsync. With WALMayDelaySync it does so only while Deps.IsReplicated is false.
+	WALSync         bool
+	WALMayDelaySync bool
 	// WALSegmentSize is the size of a segment of the log.
 	WALSegmentSize int64
 	// WALSize is the size of the log beyond which checkpoints replace its old segments.

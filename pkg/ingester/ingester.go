@@ -76,6 +76,8 @@ type Deps struct {
 	BarEarlierReleases func(barred bool) error
 	// Identity is opened and closed with the logs. It may be nil.
 	Identity *wal.Identity
+	// IsReplicated reports whether other members store the pushes, too; nil: they do not. It is called for each commit.
+	IsReplicated func() bool
 	// FS is the file system of the logs; nil: wal.OS.
 	FS       wal.FS
 	Registry prometheus.Registerer

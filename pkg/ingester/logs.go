@@ -23,6 +23,8 @@ type logs struct {
 	budget   *diskbudget.Budget
 	identity *wal.Identity
 	onLost   func()
+	// isReplicated is Deps.IsReplicated.
+	isReplicated func() bool
 	// flushes is told when the disk has space again.
 	flushes *flushQueue
 	metrics *metrics
@@ -70,6 +72,7 @@ func newLogs(cfg *Config, deps *Deps, flushes *flushQueue, metrics *metrics) *lo
 		bar:      rollbackBar{set: deps.BarEarlierReleases},
 		signal:   make(chan struct{}, 1),
 	}
+	l.isReplicated = deps.IsReplicated
 	l.inflight.init()
 	l.inflightCheckpoints.init()
 	return l
@@ -86,13 +89,22 @@ func (l *logs) open(fs wal.FS) error {
 		{"parts", l.cfg.WALSegmentSize / 4, &l.checkpoints},
 		{"marks", max(l.cfg.WALSegmentSize/64, 4096), &l.flushed},
 	} {
-		w, err := wal.Open(wal.Config{
+		cfg := wal.Config{
 			Dir:         filepath.Join(l.cfg.WALDir, one.name),
 			SegmentSize: max(one.size, 4096),
 			Sync:        l.cfg.WALSync,
 			MakeRoom:    l.budget.Evacuate,
 			Identity:    l.identity,
-		}, fs)
+		}
+		switch {
+		case !l.cfg.WALMayDelaySync:
+		case one.log == &l.data:
+			cfg.MayDelaySync = l.isReplicated
+		default:
+			// No client waits for these records, and truncateBefore syncs the checkpoints before it relies on them.
+			cfg.MayDelaySync = func() bool { return true }
+		}
+		w, err := wal.Open(cfg, fs)
 		if err != nil {
 			return fmt.Errorf("cannot open the write-ahead log %q: %w", one.name, err)
 		}

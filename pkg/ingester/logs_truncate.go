@@ -34,6 +34,10 @@ func (l *logs) cutoff(size int64) uint64 {
 func (l *logs) truncateBefore(data, parts uint64) {
 	l.removing.Lock()
 	defer l.removing.Unlock()
+	if err := l.checkpoints.Sync(); err != nil {
+		l.log.Error("cannot truncate WAL, so old segments keep using disk space", "err", err)
+		return
+	}
 	removed := l.truncateOne(l.data, data)
 	removed += l.truncateOne(l.checkpoints, parts)
 	needed := l.flushedRefs.removable(l.flushed.Oldest(), l.flushed.Segment(), l.data.Oldest(), l.checkpoints.Oldest())

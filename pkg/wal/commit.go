@@ -145,7 +145,11 @@ func (l *Log) writeGroup(group []*waiter) error {
 		}
 	}
 	err := l.writeRecords(group)
-	if err == nil && l.syncs {
+	switch {
+	case err != nil, !l.syncs():
+	case l.mayDelaySync():
+		l.syncLater(at.Segment)
+	default:
 		err = l.file.Sync()
 	}
 	if err == nil {
@@ -164,6 +168,9 @@ func (l *Log) writeGroup(group []*waiter) error {
 	}
 	return l.failure(at.Segment, err)
 }
+
+// syncs reports whether commits are synced, at once or after a delay. Only the leader calls it.
+func (l *Log) syncs() bool { return l.cfg.Sync || l.sealed }
 
 func (l *Log) writeRecords(group []*waiter) error {
 	for len(group) > 0 {
@@ -211,7 +218,7 @@ func (l *Log) begin(seg uint64) error {
 	}
 	salt := rand.Uint32N(1<<32-1) + 1
 	_, err = file.WriteAt(encodeSegmentHeader(seg, salt), 0)
-	if err == nil && l.syncs {
+	if err == nil && l.syncs() {
 		// Without it, a power failure can lose the directory entry, and so the whole file.
 		err = l.fs.SyncDir(l.cfg.Dir)
 	}

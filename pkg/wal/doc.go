@@ -14,7 +14,8 @@
 // # Durability
 //
 // A record is acknowledged after write(2). So it survives a crash of the process, but not a power failure. With
-// Config.Sync it is acknowledged after fsync.
+// Config.Sync it is acknowledged after fsync, unless Config.MayDelaySync lets a timer sync it within a second. That
+// timer runs only while some record is not synced.
 //
 // A partial write is truncated, and the next Append tries again. When the disk is full, the error is an ErrNoSpace. A
 // failure changes nothing else in the log, so appending goes on as soon as there is space again. No file is created
@@ -43,5 +44,6 @@
 //
 // Log.mu guards the queue, the list of segments and the logical end. It is never held during I/O. Only the leader of a
 // group commit may use the file that is being written. While there is no leader, the holder of Log.mu may take it away.
-// Identity.mu is taken before Log.mu, and is held while the identity file is written.
+// Identity.mu is taken before Log.mu, and is held while the identity file is written. So is Log.syncing, during a
+// delayed sync.
 package wal

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 )
 
 // Errors of a log.
@@ -31,6 +33,9 @@ type Config struct {
 	SegmentSize int64
 	// Sync makes each Append wait for fsync.
 	Sync bool
+	// MayDelaySync, if not nil, is asked for each group commit with Sync. If it returns true, the appenders do not
+	// wait, and their records are synced within a second.
+	MayDelaySync func() bool
 	// MakeRoom, if not nil, is called with Dir when a write has failed for lack of space. If it returns true, the write
 	// is tried once more.
 	MakeRoom func(dir string) bool
@@ -81,11 +86,18 @@ type Log struct {
 	fileEnd int64
 	salt    uint32
 	group   []byte
-	// syncs is set if commits wait for fsync. It changes only while there is no leader.
-	syncs bool
+	// sealed is set once all commits wait for fsync, whatever Config says. It changes only while there is no leader.
+	sealed bool
+
+	// syncing is held during a delayed sync, and syncFailed is set while the last one has failed.
+	syncing    sync.Mutex
+	syncFailed atomic.Bool
 
 	mu     sync.Mutex
 	closed bool
+	// unsynced are the segments whose sync is delayed until syncTimer fires.
+	unsynced  []uint64
+	syncTimer *time.Timer
 	// segments are all that exist on disk, ascending.
 	segments []segment
 	// next is the segment that the next record goes to. It is on disk once it has a record.
@@ -119,7 +131,7 @@ func Open(cfg Config, fs FS) (*Log, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	l := &Log{cfg: cfg, fs: fs, syncs: cfg.Sync}
+	l := &Log{cfg: cfg, fs: fs}
 	l.idle = sync.NewCond(&l.mu)
 	if err := fs.MkdirAll(cfg.Dir); err != nil {
 		return nil, fmt.Errorf("cannot create the directory of the write-ahead log: %w", err)
@@ -136,6 +148,9 @@ func Open(cfg Config, fs FS) (*Log, error) {
 		}
 	}
 	l.old = slices.Clone(l.segments)
+	if cfg.Sync {
+		l.syncInherited()
+	}
 	return l, nil
 }
 
@@ -324,7 +339,7 @@ func (l *Log) makeDurable() error {
 	for l.busy {
 		l.idle.Wait()
 	}
-	l.syncs = true
+	l.sealed = true
 	segments := slices.Clone(l.segments)
 	l.mu.Unlock()
 
@@ -347,11 +362,10 @@ func (l *Log) Close() error {
 	file := l.file
 	l.file = nil
 	l.mu.Unlock()
-	if file == nil {
-		return nil
+	if file != nil {
+		if err := file.Close(); err != nil {
+			return errors.Join(fmt.Errorf("cannot close a WAL segment file: %w", err), l.Sync())
+		}
 	}
-	if err := file.Close(); err != nil {
-		return fmt.Errorf("cannot close a WAL segment file: %w", err)
-	}
-	return nil
+	return l.Sync()
 }

@@ -36,7 +36,9 @@ func (m *builder) ingester() {
 	if c.DiskFull = in.WAL.DiskFullThreshold; in.WAL.DiskFullGiven {
 		c.DiskSpare = 0
 	}
-	c.MemoryLimit, c.WALSync = int64(m.cfg.Logstore.MemoryLimit), m.cfg.Logstore.SyncPushes
+	c.MemoryLimit = int64(m.cfg.Logstore.MemoryLimit)
+	c.WALMayDelaySync = m.cfg.Logstore.SyncPushes == nil
+	c.WALSync = c.WALMayDelaySync || *m.cfg.Logstore.SyncPushes
 	// Without a WAL, entries that are not flushed would be lost. In a cluster, entries that are only in the WAL of a stopped
 	// member would be missing until it returns, which it may never do.
 	c.FlushOnShutdown = in.WAL.FlushOnShutdown || !in.WAL.Enabled || m.Clustered
