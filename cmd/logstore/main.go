@@ -44,6 +44,9 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return runCommand(root, args, stdout, stderr)
 	}
 	setup, err := config.Load(args, os.LookupEnv)
+	if err == nil && imageargs.UsesCopiedConfig(os.Args[1:]) {
+		err = checkCopiedConfig(setup.Config, imageargs.DataDir)
+	}
 	if err != nil {
 		fmt.Fprintf(stderr, "logstore: %v\n", err)
 		return 2
