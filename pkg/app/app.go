@@ -55,6 +55,7 @@ import (
 	"logstore/pkg/savedqueries"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
+	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/inventory"
 	"logstore/pkg/syslog"
 	"logstore/pkg/wal"
@@ -125,6 +126,8 @@ type App struct {
 	mayMissDeletes atomic.Bool
 	// deletesNote is nil without a write-ahead log.
 	deletesNote *deletesNote
+	// damagedLokiWALs are the logs of Loki that the start could not replay completely.
+	damagedLokiWALs atomic.Pointer[[]*fsck.LokiWAL]
 	// tasks run in the background for requests that do not wait for them.
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
@@ -397,7 +400,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("deletes", a.runState)
 	parts.Start("shipper", a.runIndex)
 	if a.writes() {
-		parts.Start("ingester", a.ingester.Run)
+		parts.Start("ingester", a.runIngester)
 		parts.Start("distributor", a.distributor.Run)
 	}
 	if a.repairer != nil {
@@ -427,7 +430,6 @@ func (a *App) Run(ctx context.Context) error {
 	waiting.Go(func() { a.activate(starting) })
 	waiting.Go(func() { a.saveSchemaHistory(starting) })
 	waiting.Go(func() { a.findUncovered(starting) })
-	waiting.Go(func() { a.checkLokiWAL(starting) })
 	waiting.Go(func() { a.checkRestore(starting) })
 	a.logger.Info("logstore started", "version", a.build.Version, "http", srv.Addr(), "grpc", grpcAddr, "target", a.cfg.Target)
 	a.logHowToOpen(srv.Addrs())

@@ -118,6 +118,7 @@ func (d deriver) directories() {
 		active, cache = "boltdb-shipper-active", "boltdb-shipper-cache"
 	}
 	derive(d, "ingester.wal.dir", &c.Ingester.WAL.Dir, prefix, in("wal"))
+	c.useWALVolume()
 	c.Ingester.AutoforgetGiven = d.isSet("ingester.autoforget_unhealthy")
 	c.PatternIngester.EnabledGiven = d.isSet("pattern_ingester.enabled")
 	c.Ingester.WAL.DiskFullGiven = d.isSet("ingester.wal.disk_full_threshold")

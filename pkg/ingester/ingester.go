@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
@@ -102,6 +103,7 @@ type Ingester struct {
 	local       func(int) int
 	changes     *dataversion.WriteCounters
 	logsDamaged func(context.Context)
+	onLookup    func(context.Context, logql.Selection)
 	log         *slog.Logger
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).

@@ -15,10 +15,16 @@ import (
 
 var _ logql.Queryable = (*Ingester)(nil)
 
+// OnLookup makes each lookup of streams call fn, which may add warnings to the answer. It must be called before Run.
+func (i *Ingester) OnLookup(fn func(context.Context, logql.Selection)) { i.onLookup = fn }
+
 // find returns the selected streams of the context's tenant, for any time.
 func (i *Ingester) find(ctx context.Context, sel logql.Selection) ([]*stream, error) {
 	if i.State() == Starting {
 		return nil, i.Ready()
+	}
+	if i.onLookup != nil {
+		i.onLookup(ctx, sel)
 	}
 	id, err := tenant.ID(ctx)
 	if err != nil {

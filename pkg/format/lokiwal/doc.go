@@ -1,3 +1,3 @@
-// Package lokiwal reads from Loki's write-ahead log how each stream ends (FORMAT.md). That is enough to tell whether
-// Loki has flushed the lines of the log. logstore neither writes nor replays this format.
+// Package lokiwal reads Loki's write-ahead log (FORMAT.md). Log finds how each stream ends, which is enough to tell
+// whether Loki has flushed the lines of the log. Replay turns the lines into chunks. logstore never writes this format.
 package lokiwal

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"logstore/internal/decbuf"
+	"logstore/pkg/model"
 )
 
 // The types of records.
@@ -50,7 +51,10 @@ func (l *Log) readRecord(record []byte) error {
 	switch kind := d.Byte(); kind {
 	case recordLabels:
 	case recordPlain, recordEntries:
-		l.readEntries(&d, kind == recordPlain)
+		eachEntry(&d, kind == recordPlain, func(id StreamID, e entry) error {
+			l.add(id, e.timestamp, e.timestamp, e.line)
+			return nil
+		})
 	case recordCheckpoint:
 		l.readCheckpoint(&d)
 	default:
@@ -72,32 +76,36 @@ func (l *Log) add(id StreamID, newest, last int64, lastLine []byte) {
 	}
 }
 
-// readEntries reads a record of pushed entries. A plain record has neither counters nor metadata.
-func (l *Log) readEntries(d *decbuf.Buf, plain bool) {
+// entry is an entry of a record. It refers to the bytes of the record.
+type entry struct {
+	timestamp int64
+	line      []byte
+	metadata  []model.Pair
+}
+
+// eachEntry reads a record of pushed entries. A plain record has neither counters nor metadata.
+func eachEntry(d *decbuf.Buf, plain bool, fn func(StreamID, entry) error) {
 	tenant := d.Text()
 	base := int64(d.Be64())
+	var pairs []model.Pair
 	for len(d.B) > 0 && !d.Failed() {
 		id := StreamID{Tenant: tenant, Fingerprint: d.Be64()}
 		if !plain {
 			d.Be64() // the counter of entries
 		}
-
-		var newest, last int64
-		var line []byte
-		entries := d.Count(2)
-		for range entries {
-			last = base + d.Varint()
-			newest = max(newest, last)
-			line = d.Section()
-			if plain {
-				continue
+		for range d.Count(2) {
+			timestamp, line := base+d.Varint(), d.Section()
+			if pairs = pairs[:0]; !plain {
+				for range d.Count(2) {
+					pairs = append(pairs, model.Pair{Name: d.Text(), Value: d.Text()})
+				}
 			}
-			for range 2 * d.Count(2) {
-				d.Section() // a name or a value of metadata
+			if d.Failed() {
+				return
 			}
-		}
-		if entries > 0 {
-			l.add(id, newest, last, line)
+			if err := fn(id, entry{timestamp, line, pairs}); err != nil {
+				d.Fail(err.Error())
+			}
 		}
 	}
 }
@@ -107,17 +115,15 @@ func (l *Log) readCheckpoint(d *decbuf.Buf) {
 	if _, hasChunks := stream[4]; !hasChunks {
 		return
 	}
-	timestamp := func(field protowire.Number) int64 {
-		inner := decbuf.Buf{B: stream[field].bytes}
-		t := readMessage(&inner)
-		if inner.Failed() {
-			d.Fail("malformed timestamp in a checkpoint")
-		}
-		return time.Unix(int64(t[1].number), int64(t[2].number)).UnixNano()
-	}
 	id := StreamID{Tenant: string(stream[1].bytes), Fingerprint: stream[2].number}
-	last := timestamp(5)
-	l.add(id, max(last, timestamp(8)), last, stream[6].bytes)
+	last := readTime(d, stream[5].bytes)
+	l.add(id, max(last, readTime(d, stream[8].bytes)), last, stream[6].bytes)
+}
+
+// readTime returns a timestamp of protobuf in nanoseconds.
+func readTime(outer *decbuf.Buf, message []byte) int64 {
+	t := readInner(outer, message)
+	return time.Unix(int64(t[1].number), int64(t[2].number)).UnixNano()
 }
 
 // field is the value of a field of protobuf.
@@ -126,18 +132,32 @@ type field struct {
 	bytes  []byte
 }
 
+// readInner is readMessage for the value of a field. A fault is noted in outer.
+func readInner(outer *decbuf.Buf, message []byte) map[protowire.Number]field {
+	inner := decbuf.Buf{B: message}
+	fields := readMessage(&inner)
+	if inner.Failed() {
+		outer.Fail("malformed message in a checkpoint")
+	}
+	return fields
+}
+
 // readMessage returns the last value of each field of a message of protobuf.
 func readMessage(d *decbuf.Buf) map[protowire.Number]field {
 	fields := map[protowire.Number]field{}
+	eachField(d, func(number protowire.Number, f field) { fields[number] = f })
+	return fields
+}
+
+func eachField(d *decbuf.Buf, fn func(protowire.Number, field)) {
 	for len(d.B) > 0 && !d.Failed() {
 		switch number, kind := protowire.DecodeTag(d.Uvarint()); kind {
 		case protowire.VarintType:
-			fields[number] = field{number: d.Uvarint()}
+			fn(number, field{number: d.Uvarint()})
 		case protowire.BytesType:
-			fields[number] = field{bytes: d.Section()}
+			fn(number, field{bytes: d.Section()})
 		default:
 			d.Fail("unexpected protobuf field type in a checkpoint")
 		}
 	}
-	return fields
 }

@@ -20,7 +20,7 @@
 //   - ChunkSet: chunks that are compared with others by their lines.
 //   - Store: a Bucket with the state of its store, as a backup or a migration needs it.
 //   - Audit: finds the chunk objects that a migration or a backup has left behind, because the index lacks them.
-//   - LokiWAL: a write-ahead log that Loki has left, whose lines the bucket may lack.
+//   - LokiWAL: a write-ahead log that Loki has left, whose lines the bucket may lack, and their replay.
 //
 // The package writes to a bucket only in Copy, WithIndex, Receipts.CopyTo and WriteRecord.
 //

@@ -3,7 +3,9 @@ package fsck
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -21,9 +23,11 @@ import (
 )
 
 const (
-	// flushedNote is the file that lists the segments of a log whose lines were found in the bucket. Without the note,
-	// each start would read the log again, and would miss its lines once they have expired.
+	// flushedNote is the file that lists the segments of a log that was found flushed, or was replayed. Without the
+	// note, each start would read the log again, and would miss its lines once they have expired.
 	flushedNote = "loki-wal-flushed"
+	// damageMark follows the segments in the note of a damaged log, and precedes the error.
+	damageMark = "damaged: "
 	// comparedStreams is the number of streams whose last line is looked up in their chunks.
 	comparedStreams = 32
 )
@@ -31,51 +35,126 @@ const (
 // LokiWAL is a write-ahead log that Loki has left. Loki keeps it whether or not it has flushed at its shutdown, so only
 // the bucket tells whether lines are missing.
 type LokiWAL struct {
-	dir string
+	Dir string
+	// Newest is the file that was written last, at LastWrite.
+	Newest    string
+	LastWrite time.Time
+	// Damage says why a replay, of this or an earlier run, could not read all lines.
+	Damage error
+
 	// segments are the paths of the files, oldest first, and listing has their names, sizes and times.
 	segments []string
 	listing  string
+	note     string
+	isNoted  bool
 }
 
-// FindLokiWAL returns the log of Loki in a directory. It returns nil if there is none, or if it is noted as flushed.
-func FindLokiWAL(dir string) *LokiWAL {
-	w := &LokiWAL{dir: dir}
-	segment := strings.Repeat("[0-9]", 8)
-	for _, pattern := range []string{"checkpoint.*[0-9]/" + segment, segment} {
-		names, _ := fs.Glob(os.DirFS(dir), pattern) // Only a bad pattern is an error.
-		for _, name := range names {
-			path := filepath.Join(dir, name)
-			if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+// FindLokiWALs returns the logs of Loki in the directory of our own log and in another one, which may be empty. It
+// leaves out a log that is noted as read without damage. All notes are in our own directory.
+func FindLokiWALs(own, other string) (found []*LokiWAL) {
+	logs := []*LokiWAL{{Dir: own, note: filepath.Join(own, flushedNote)}}
+	if other != "" && other != own {
+		logs = append(logs, &LokiWAL{Dir: other, note: filepath.Join(own, flushedNote+"-default")})
+	}
+	for _, w := range logs {
+		w.list()
+		noted, _ := os.ReadFile(w.note) // Without a note, the log is checked.
+		listing, damage, isDamaged := strings.Cut(string(noted), damageMark)
+		if w.isNoted = w.Damage != nil || listing == w.listing; w.isNoted && isDamaged {
+			w.Damage = cmp.Or(w.Damage, errors.New(damage))
+		}
+		if w.Newest != "" && (!w.isNoted || w.Damage != nil) {
+			found = append(found, w)
+		}
+	}
+	return found
+}
+
+// list finds the segments. A directory that may not be listed counts as damaged.
+func (w *LokiWAL) list() {
+	see := func(path string, info fs.FileInfo) {
+		if !info.ModTime().Before(w.LastWrite) {
+			w.Newest, w.LastWrite = path, info.ModTime()
+		}
+	}
+	checkpoints, _ := fs.Glob(os.DirFS(w.Dir), "checkpoint.*[0-9]") // Only a bad pattern is an error.
+	for _, sub := range append(checkpoints, ".") {
+		dir := filepath.Join(w.Dir, sub)
+		entries, err := os.ReadDir(dir)
+		if info, statErr := os.Stat(dir); statErr == nil && errors.Is(err, fs.ErrPermission) {
+			w.Damage = err
+			see(dir, info)
+		}
+		for _, e := range entries {
+			name, path := filepath.ToSlash(filepath.Join(sub, e.Name())), filepath.Join(dir, e.Name())
+			isSegment := len(e.Name()) == 8 && strings.Trim(e.Name(), "0123456789") == ""
+			if info, err := os.Stat(path); isSegment && err == nil && info.Size() > 0 {
 				w.segments = append(w.segments, path)
 				w.listing += fmt.Sprintln(name, info.Size(), info.ModTime().UnixNano())
+				see(path, info)
 			}
 		}
 	}
-	noted, _ := os.ReadFile(filepath.Join(dir, flushedNote)) // Without a note, the log is checked.
-	if len(w.segments) == 0 || string(noted) == w.listing {
-		return nil
-	}
-	return w
 }
 
-// NoteFlushed records that the bucket has the lines of the log.
-func (w *LokiWAL) NoteFlushed() error {
-	return atomicfile.Replace(filepath.Join(w.dir, flushedNote), []byte(w.listing), 0o644)
+// IsNoted reports whether an earlier run has replayed what can be read of the log.
+func (w *LokiWAL) IsNoted() bool { return w.isNoted }
+
+// Note records that the bucket has all lines of the log that can be read. It records nothing if a file could not be
+// opened or read, because that may succeed at the next start.
+func (w *LokiWAL) Note() error {
+	text := w.listing
+	if w.Damage != nil {
+		if !errors.Is(w.Damage, lokiwal.ErrUnreadable) {
+			return nil
+		}
+		text += damageMark + w.Damage.Error()
+	}
+	return atomicfile.Replace(w.note, []byte(text), 0o644)
+}
+
+// Replay calls emit with chunks that have the lines of the log, and sets Damage. It fails only if ctx ends.
+func (w *LokiWAL) Replay(ctx context.Context, emit func(*chunk.Chunk)) error {
+	replay := lokiwal.NewReplay(emit)
+	err := w.eachSegment(ctx, replay.ReadSegment)
+	w.Damage = cmp.Or(err, replay.Finish())
+	return ctx.Err()
+}
+
+// eachSegment calls read with all segments, and returns the first error.
+func (w *LokiWAL) eachSegment(ctx context.Context, read func(io.Reader) error) (failed error) {
+	for i, path := range w.segments {
+		file, err := os.Open(path)
+		if err == nil {
+			err = cmp.Or(read(file), file.Close())
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		// Loki gives a checkpoint its name when it is complete.
+		mayBeTorn := i == len(w.segments)-1 && filepath.Dir(path) == filepath.Clean(w.Dir)
+		if err != nil && failed == nil && (!mayBeTorn || !errors.Is(err, lokiwal.ErrTorn)) {
+			failed = fmt.Errorf("cannot read %s: %w", path, err)
+		}
+	}
+	return failed
 }
 
 // Check returns nil if the bucket has the lines of the log. Otherwise, and in doubt, the error says what to do. The
 // temporary copies of index files go into a new directory below b.Dir.
 func (w *LokiWAL) Check(ctx context.Context, b Bucket) error {
-	const advice = "To flush those lines to the bucket, run Loki once more with " +
-		"-ingester.flush-on-shutdown=true, and stop it"
-	missing, all, err := w.unflushed(ctx, &b)
+	missing, all, err := 0, 0, w.Damage
+	if err == nil {
+		missing, all, err = w.unflushed(ctx, &b)
+	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s (ingester.wal.dir) contains a write-ahead log written by Loki, which is not replayed, "+
-			"and may have lines that the bucket lacks: %w. %s", w.dir, err, advice)
+		return fmt.Errorf("%s contains a write-ahead log written by Loki, which may have lines that the bucket lacks: "+
+			"%w. To flush those lines to the bucket, run Loki once more with -ingester.flush-on-shutdown=true, "+
+			"and stop it", w.Dir, err)
 	case missing > 0:
-		return fmt.Errorf("%s (ingester.wal.dir) contains a write-ahead log written by Loki, which is not replayed: "+
-			"the bucket lacks the last lines of %d of its %d streams. %s", w.dir, missing, all, advice)
+		return fmt.Errorf("%s contains a write-ahead log written by Loki: the bucket lacks the last lines of %d of "+
+			"its %d streams. Keep the log until the store has started, and has replayed it", w.Dir, missing, all)
 	}
 	return nil
 }
@@ -86,10 +165,11 @@ func (w *LokiWAL) Check(ctx context.Context, b Bucket) error {
 // That misses lines that were pushed late, into the time of a flushed chunk. So the streams that were written last must
 // also have their last lines in their chunks.
 func (w *LokiWAL) unflushed(ctx context.Context, b *Bucket) (missing, all int, err error) {
-	streams, err := w.read(ctx)
-	if err != nil {
+	var log lokiwal.Log
+	if err := w.eachSegment(ctx, log.ReadSegment); err != nil {
 		return 0, 0, err
 	}
+	streams := log.Streams
 	if b.Dir, err = os.MkdirTemp(b.Dir, "logstore-check-"); err != nil {
 		return 0, 0, err
 	}
@@ -113,20 +193,6 @@ func (w *LokiWAL) unflushed(ctx context.Context, b *Bucket) (missing, all int, e
 		}
 	}
 	return missing, len(streams), nil
-}
-
-func (w *LokiWAL) read(ctx context.Context) (map[lokiwal.StreamID]lokiwal.End, error) {
-	var log lokiwal.Log
-	for _, path := range w.segments {
-		file, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		if err := cmp.Or(log.ReadSegment(file), file.Close(), ctx.Err()); err != nil {
-			return nil, fmt.Errorf("cannot read %s: %w", path, err)
-		}
-	}
-	return log.Streams, nil
 }
 
 // chunksAtEnds returns the indexed chunks of each stream that span its newest or its last entry.

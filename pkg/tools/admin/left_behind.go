@@ -137,8 +137,8 @@ func (b *opened) unflushedWAL(ctx context.Context) string {
 		return fmt.Sprintf("the write-ahead log in %s has unflushed lines: keep it, or let the store flush them "+
 			"(POST /flush?wait=true) and run this command again", dir)
 	}
-	if loki := fsck.FindLokiWAL(dir); err == nil && loki != nil {
-		err = loki.Check(ctx, *b.Bucket)
+	for _, loki := range fsck.FindLokiWALs(dir, b.cfg.LokiDefaultWALDir()) {
+		err = errors.Join(err, loki.Check(ctx, *b.Bucket))
 	}
 	if err != nil {
 		return err.Error()

@@ -2,6 +2,7 @@ package configtool
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,8 +15,8 @@ import (
 
 // checkLokiWAL returns an error if Loki has left a write-ahead log with lines that the bucket may lack.
 func checkLokiWAL(ctx context.Context, cfg *config.Config) error {
-	wal := fsck.FindLokiWAL(cfg.Ingester.WAL.Dir)
-	if wal == nil {
+	wals := fsck.FindLokiWALs(cfg.Ingester.WAL.Dir, cfg.LokiDefaultWALDir())
+	if len(wals) == 0 {
 		return nil
 	}
 	set, err := componentconfig.New(cfg, componentconfig.ThisHost())
@@ -36,7 +37,10 @@ func checkLokiWAL(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	return wal.Check(ctx, fsck.Bucket{Periods: buckets.Periods, Index: index, Chunks: chunks})
+	for _, wal := range wals {
+		err = errors.Join(err, wal.Check(ctx, fsck.Bucket{Periods: buckets.Periods, Index: index, Chunks: chunks}))
+	}
+	return err
 }
 
 // addLokiWAL adds the warning about Loki's write-ahead log to the report of a configuration whose buckets work.
