@@ -16,8 +16,11 @@ type fileID struct {
 	Inode  uint64 `json:"inode"`
 }
 
-// windowSize is the number of bytes that each checksum of a fingerprint covers at most.
+// windowSize is the number of bytes that the head and the tail of a fingerprint cover at most.
 const windowSize = 1024
+
+// smallSize is the size up to which a fingerprint covers all bytes. A job may write such a file anew between two polls.
+const smallSize = 64 << 10
 
 // fingerprint recognizes the first Size bytes of a file: in the file after it has grown, and in a copy.
 type fingerprint struct {
@@ -28,6 +31,8 @@ type fingerprint struct {
 	HeadSize int    `json:"head_size"`
 	Head     uint32 `json:"head"`
 	Tail     uint32 `json:"tail"`
+	// Whole is the checksum of all bytes of a small file. It is 0 for other files, and from earlier releases.
+	Whole uint32 `json:"whole,omitempty"`
 	// Packed is set if the bytes are compressed data.
 	Packed bool `json:"packed,omitempty"`
 }
@@ -39,6 +44,7 @@ func fingerprintOf(file *os.File, info fs.FileInfo) (fingerprint, error) {
 		return fingerprint{}, err
 	}
 	tail, err := windowBefore(file, size)
+	whole, wholeErr := checksumIfSmall(file, size)
 	packed := isPackedHead(head)
 	if end := bytes.IndexByte(head, '\n'); end >= 0 {
 		head = head[:end+1]
@@ -49,8 +55,18 @@ func fingerprintOf(file *os.File, info fs.FileInfo) (fingerprint, error) {
 		HeadSize: len(head),
 		Head:     crc32.ChecksumIEEE(head),
 		Tail:     crc32.ChecksumIEEE(tail),
+		Whole:    whole,
 		Packed:   packed,
-	}, err
+	}, errors.Join(err, wholeErr)
+}
+
+func checksumIfSmall(file *os.File, size int64) (uint32, error) {
+	if size > smallSize {
+		return 0, nil
+	}
+	all := make([]byte, size)
+	_, err := file.ReadAt(all, 0)
+	return crc32.ChecksumIEEE(all), err
 }
 
 func windowBefore(file *os.File, end int64) ([]byte, error) {
@@ -66,10 +82,14 @@ func (p *fingerprint) isIn(file *os.File) (bool, error) {
 	if err == nil {
 		tail, err = windowBefore(file, p.Size)
 	}
+	var whole uint32
+	if err == nil && p.Whole != 0 {
+		whole, err = checksumIfSmall(file, p.Size)
+	}
 	if errors.Is(err, io.EOF) {
 		return false, nil
 	}
-	return err == nil && crc32.ChecksumIEEE(head) == p.Head && crc32.ChecksumIEEE(tail) == p.Tail, err
+	return err == nil && crc32.ChecksumIEEE(head) == p.Head && crc32.ChecksumIEEE(tail) == p.Tail && whole == p.Whole, err
 }
 
 // textOf returns the bytes of a file, decompressed if unpack is set. Damaged data end where the damage begins.
@@ -92,17 +112,20 @@ func (p *fingerprint) beginsText(text io.Reader) bool {
 	return p.Size > 0 && err == nil && crc32.ChecksumIEEE(head) == p.Head
 }
 
-// tailOf returns the size of a text up to a limit, and the checksum of the window before that size.
-func tailOf(text io.Reader, limit int64) (size int64, tail uint32) {
+// isInText reports whether a text with the first line of the fingerprint has its other bytes, too. It returns the size
+// of the text, up to that of the fingerprint.
+func (p *fingerprint) isInText(text io.Reader) (size int64, holds bool) {
 	var window []byte
+	var whole uint32
 	buf := make([]byte, 32<<10)
-	for text = io.LimitReader(text, limit); ; {
+	for text = io.LimitReader(text, p.Size); ; {
 		n, err := text.Read(buf)
 		size += int64(n)
+		whole = crc32.Update(whole, crc32.IEEETable, buf[:n])
 		window = append(window, buf[max(0, n-windowSize):n]...)
 		window = window[max(0, len(window)-windowSize):]
 		if err != nil {
-			return size, crc32.ChecksumIEEE(window)
+			return size, size == p.Size && crc32.ChecksumIEEE(window) == p.Tail && (p.Whole == 0 || whole == p.Whole)
 		}
 	}
 }

@@ -92,8 +92,11 @@ type FollowConfig struct {
 	Guessed func(log string, guesses Guesses)
 }
 
-// Follower reads the entries of files that are written, rotated, compressed and deleted, each entry once. No method
-// waits, and a Follower is not safe for concurrent use.
+// Follower reads the entries of files that are written, rotated, compressed and deleted. No method waits, and a
+// Follower is not safe for concurrent use.
+//
+// A copy and a job's second run can leave the same bytes, so it is not always possible to read each entry just once. In
+// doubt, a file is read again, and Problem is told. Add no special case to avoid that: each one risks a loss.
 //
 // Poll watches the files and Read reads them. The two are independent: while nothing is read, Poll still opens new
 // files, so that their lines outlast a deletion. The unit is not a path but a content, which is recognized by its
@@ -112,8 +115,8 @@ type Follower struct {
 
 	nextScan time.Time
 	scanned  bool
-	// suspects has the time at which each file was first taken for a copy in the making.
-	suspects map[fileID]time.Time
+	// suspects has the files that wait because they may be copies.
+	suspects map[fileID]suspect
 	// muted has the time until which each problem is not told again.
 	muted map[string]time.Time
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,6 +29,8 @@ const (
 // kinshipOf returns the kinship of a file with a content that is not listed.
 func (t *followed) kinshipOf(c *candidate) kinship {
 	switch {
+	case t.Skipped && c.standing == named:
+		return unrelated // Nothing of the content was sent, and this file is to be read.
 	case c.isRotatedFrom(t.Log):
 		return rotatedKin
 	case c.Path == t.Path:
@@ -173,9 +174,7 @@ func (t *followed) compareOpen(c *candidate, file *os.File) int {
 	}
 	size, whole := c.Size, false
 	if unpack {
-		var tail uint32
-		size, tail = tailOf(textOf(file, true), t.Content.Size)
-		whole = size == t.Content.Size && tail == t.Content.Tail
+		size, whole = t.Content.isInText(textOf(file, true))
 	} else {
 		whole, _ = t.Content.isIn(file) // A file that cannot be read is no copy.
 	}
@@ -199,64 +198,83 @@ func isPackedFile(file *os.File) bool {
 	return isPackedHead(magic[:n])
 }
 
+// copyTime is how long a copy with a rotated name may be unchanged before its original goes or is truncated.
+const copyTime = 20 * time.Second
+
 // possibleCopy is an open file that no content has claimed.
 type possibleCopy struct {
 	*candidate
 	file    *os.File
 	content fingerprint
-	// head is the beginning of the text, if the file is compressed.
+	// head is the first window of the text, as far as it can be read.
 	head []byte
-	// since is when the file was first seen.
-	since time.Time
 }
 
-// isOriginal reports whether a file is a copy of a content, or the beginning of a copy that is being made.
+// isOriginal reports whether a file may be a copy of a content, complete or not. A wrong yes only delays the file.
 func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
-	beside := t.Path != t.Log && strings.TrimSuffix(c.Path, filepath.Ext(c.Path)) == t.Path
+	alike := t.Content.beginsText(bytes.NewReader(c.head))
 	switch {
-	case t.Content.Packed:
+	case t.Content.Packed || c.Path == t.Log || t.Skipped && c.standing == named:
 		return false
-	case c.content.Packed && (beside || !t.isListed() && t.file != nil):
-		// The original is about to go, and moveToCopy compares the rest then.
-		return t.Content.beginsText(bytes.NewReader(c.head)) || beside && len(c.head) < t.Content.HeadSize
 	case !t.isListed():
-		// The copy may have been compressed and removed since it was opened.
-		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compareOpen(c.candidate, c.file) != noMatch
-	case filepath.Ext(c.Path) == ".tmp" && c.isRotatedFrom(t.Log) && !t.Skipped && time.Since(t.found) < settleTime:
-		// logrotate's renamecopy removes NAME.tmp when it has copied it, and one scan may have found both files.
-	case !c.isRotatedFrom(t.Log) || t.Path != t.Log && !c.content.Packed:
-		// The names do not say that this is a copy, so it waits only for a short time.
-		if c.content.Head != t.Content.Head || c.content.Size == 0 || c.Path == t.Log || !c.mayBeCopying(t) {
-			return false
-		}
-	case !t.found.Before(c.since) && time.Since(c.since) > settleTime:
-		return false // Files that were found together may be equal by chance. An original would have gone by now.
+		// A compressed file is not unpacked in each scan. moveToCopy compares the rest.
+		return alike && t.kinshipOf(c.candidate) != unrelated &&
+			(c.content.Packed || t.compareOpen(c.candidate, c.file) != noMatch)
+	case !c.isRotatedFrom(t.Log) && (!alike || t.Serial == 0 || c.ofKnownLog && !c.content.Packed):
+		return false // Without a rotated name, a copy appears after its original, and belongs to no other log.
 	}
 	defer f.keepBudget(t)
 	// If the original was truncated before the comparison, the next scan moves the content to the copy.
 	return f.reopen(t) == nil && (c.isBeginningOf(t.file) || !f.observe(t))
 }
 
-// mayBeCopying reports whether a file has appeared after a content, and so lately that it may be a copy in the making.
-func (c *possibleCopy) mayBeCopying(t *followed) bool {
-	return t.Serial != 0 && t.found.Before(c.since) && time.Since(c.since) < settleTime
-}
-
-// headOf returns the first window of the text of a compressed file, as far as it can be read.
-func headOf(packed *os.File) []byte {
-	head, _ := io.ReadAll(io.LimitReader(textOf(packed, true), windowSize)) // The file may be incomplete.
-	return head
-}
-
 func (c *possibleCopy) isBeginningOf(original *os.File) bool {
-	content := c.content
-	if content.Packed {
-		if own, err := windowBefore(original, int64(len(c.head))); err != nil || !bytes.Equal(own, c.head) {
-			return false
-		}
-		content = fingerprint{}
-		content.Size, content.Tail = tailOf(textOf(c.file, true), math.MaxInt64)
+	if c.content.Packed {
+		own, err := windowBefore(original, int64(len(c.head)))
+		return err == nil && bytes.Equal(own, c.head)
 	}
-	holds, _ := content.isIn(original) // A file that cannot be read has no copies.
+	holds, _ := c.content.isIn(original) // A file that cannot be read has no copies.
 	return holds
+}
+
+// suspect is a file that waits because it may be a copy.
+type suspect struct {
+	// original is the content that it begins. later is set if it has appeared after that content, and begun no other.
+	original *followed
+	later    bool
+	// goal is the size that the original had at first. A file that goes on growing from there is written beside it.
+	goal int64
+	// size is the size of the file, up to the goal, and since is when it was first seen with that size.
+	size  int64
+	since time.Time
+}
+
+// waits reports whether a file may yet take the place of a content, and adds it to suspects if so. A copy that has come
+// to rest beside its original is a file of its own.
+func (f *Follower) waits(c *possibleCopy, suspects map[fileID]suspect) bool {
+	c.head, _ = io.ReadAll(io.LimitReader(textOf(c.file, c.content.Packed), windowSize)) // It may be incomplete.
+	i := slices.IndexFunc(f.files, func(t *followed) bool { return f.isOriginal(t, c) })
+	if i < 0 {
+		return false
+	}
+	t := f.files[i]
+	s, known := f.suspects[c.id]
+	if s.original != t {
+		s.original, s.later, s.goal = t, !known && t.Serial != 0, t.Content.Size
+	}
+	if size := min(c.content.Size, s.goal); !known || size != s.size {
+		s.size, s.since = size, time.Now()
+	}
+
+	// No file can have been rotated from a log whose current file has stayed in place.
+	certain := s.later && t.isCurrent() && !c.content.Packed
+	rest := time.Since(s.since)
+	if !t.isListed() || rest < settleTime || c.isRotatedFrom(t.Log) && (certain || rest < copyTime) {
+		suspects[c.id] = s
+		return true
+	}
+	if len(c.head) > 0 {
+		c.begins = t.Path
+	}
+	return false
 }

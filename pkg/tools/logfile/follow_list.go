@@ -47,6 +47,8 @@ type candidate struct {
 	rank    int
 	// ofKnownLog is set if one of these logs is followed.
 	ofKnownLog bool
+	// begins is the path of a followed file that begins with the text of this one. waits sets it.
+	begins string
 }
 
 // The ranks of candidates put originals before their copies.

@@ -143,7 +143,7 @@ func (f *Follower) turn(t *followed, files []*followed, take func(FollowedEntry)
 		}
 
 		if others == nil {
-			others = t.tiesOfOthers(files, e.Time)
+			others = f.tiesOfOthers(t, files, e.Time)
 		}
 		if verdict := t.offer(&e, others, take); verdict == Later {
 			return postponed

@@ -3,6 +3,7 @@ package logfile
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"path/filepath"
@@ -18,21 +19,29 @@ import (
 //     detects truncations and reused IDs.
 //  3. A content without a file moves to its copy: the result of copytruncate or of a compression.
 //  4. These steps are repeated with a search if a content is missing, and if the search has found a new directory.
-//  5. A file that is a copy of a content which still has its own file is left alone. The original is about to go.
+//  5. A file that begins a content which still has its own file waits for a while. The original may be about to go.
 //  6. Every other file that the paths name, or that was rotated from such a file, is a new content.
 //
 // So names never say where a known content is. They choose among equal files, and give a log to a new content.
 func (f *Follower) scan() {
+	resumed := slices.DeleteFunc(slices.Clone(f.files), func(t *followed) bool { return t.isVerified() || t.Path != t.Log })
 	l, unknown, settled := f.locate()
 	for i := 0; i < maxSearches && !settled; i++ {
 		l, unknown, settled = f.locate()
+	}
+	for _, t := range resumed {
+		// Its bytes have led to this content. The files that were rotated after it can be found only by their names.
+		if t.isListed() && !l.logs[t.Path] && !t.hasRotatedName(t.Path) && targetOf(t.Log) == t.Target {
+			f.tell(fmt.Errorf("%s was rotated to %s while it was not followed, and later files with such names may be "+
+				"missing: add a pattern for them to the paths", t.Log, t.Path), time.Hour)
+		}
 	}
 
 	since := map[string]int64{}
 	for _, t := range f.files {
 		since[t.Log] = max(since[t.Log], t.Since)
 	}
-	old, suspects := len(f.files), map[fileID]time.Time{}
+	old, suspects := len(f.files), map[fileID]suspect{}
 	for _, c := range unknown {
 		if log := f.infixOrigin(c); log != "" {
 			c.log = log
@@ -41,6 +50,10 @@ func (f *Follower) scan() {
 		if t != nil {
 			start, known := since[c.log]
 			t.setBeginning(c, start, known, !f.scanned && !f.cfg.SamePaths)
+			if c.begins != "" && !t.Skipped {
+				f.tell(fmt.Errorf("%s begins like %s, and is read as a file of its own; if it is a copy, lines may be "+
+					"stored twice", c.Path, c.begins), time.Hour)
+			}
 		} else if err != nil && !errors.Is(err, errMoved) {
 			l.skip(err)
 		}
@@ -133,8 +146,10 @@ func (t *followed) setBeginning(c *candidate, since int64, known, firstScan bool
 // match updates a content from the listed file with its ID, and takes that file off the listing if it has the content.
 func (f *Follower) match(t *followed, l *listing) {
 	c := l.files[t.ID]
-	if c != nil && t.file == nil && t.Content.Size == 0 && c.Path != t.Path && c.Path != t.Target {
-		// No fingerprint tells whether the ID was reused. It is only a hint at the directory of the rotated files.
+	if c != nil && t.file == nil && c.Path != t.Path && c.Path != t.Target &&
+		(t.Content.Size == 0 || f.isOfAnotherLog(c.Path, t)) {
+		// No fingerprint tells whether the ID was reused, since logs may be empty or begin alike. The ID is only a hint
+		// at the directory of the rotated files.
 		if c.standing == stranger && t.hasRotatedName(c.Path) && t.isAround(c.Path) {
 			t.Path = c.Path
 		}
@@ -170,8 +185,16 @@ func (f *Follower) match(t *followed, l *listing) {
 	f.keepBudget(t)
 }
 
-// add follows a file as a new content, which it returns. It returns nil for a copy.
-func (f *Follower) add(c *candidate, suspects map[fileID]time.Time) (*followed, error) {
+// isOfAnotherLog reports whether a path belongs to a followed log, and no rotation would move a content there.
+func (f *Follower) isOfAnotherLog(path string, t *followed) bool {
+	log := LogName(path)
+	archived := t.hasRotatedName(path) && !isFile(filepath.Join(filepath.Dir(path), filepath.Base(t.Log)))
+	return !archived && withoutInfix(log) != withoutInfix(t.Log) &&
+		slices.ContainsFunc(f.files, func(other *followed) bool { return other.Log == log })
+}
+
+// add follows a file as a new content, which it returns. It returns nil for a file that waits.
+func (f *Follower) add(c *candidate, suspects map[fileID]suspect) (*followed, error) {
 	position := f.newPosition(c)
 	file, info, err := openFile(c.Path, c.id, position.linkOwners())
 	if err != nil {
@@ -185,23 +208,11 @@ func (f *Follower) add(c *candidate, suspects map[fileID]time.Time) (*followed, 
 		}
 		return nil, err
 	}
-	now := time.Now()
-	since, ok := f.suspects[c.id]
-	if !ok {
-		since = now
-	}
-	copied := possibleCopy{candidate: c, file: file, content: content, since: since}
-	if content.Packed {
-		copied.head = headOf(file)
-	}
-	isOriginal := func(t *followed) bool { return f.isOriginal(t, &copied) }
 	tooShort := info.Size() == 0 || IsPacked(c.Path) && info.Size() < magicSize
-	if c.rank > originalRank && tooShort || slices.ContainsFunc(f.files, isOriginal) {
-		suspects[c.id] = since
+	if c.rank > originalRank && tooShort || f.waits(&possibleCopy{candidate: c, file: file, content: content}, suspects) {
 		return nil, file.Close()
 	}
-	t := &followed{Position: position, file: file}
-	t.found, t.location = now, listed
+	t := &followed{Position: position, file: file, location: listed}
 	f.open++
 	f.observe(t)
 	f.keepBudget(t)
@@ -209,10 +220,30 @@ func (f *Follower) add(c *candidate, suspects map[fileID]time.Time) (*followed, 
 	return t, nil
 }
 
+// writtenAt returns a time at which a content was written. The last change of a rotated file may be its compression,
+// so its first timestamp counts, unless a wrong guess of the day or the zone has put that after the last change.
+func (f *Follower) writtenAt(t *followed) int64 {
+	if t.isCurrent() || f.reopen(t) != nil {
+		return t.Content.Modified
+	}
+	defer f.keepBudget(t)
+	opts := f.cfg.Options
+	opts.Latest, opts.Raw = time.Unix(0, t.Content.Modified), false
+	if r, err := NewReader(textOf(t.file, t.Content.Packed), opts); err == nil && r.first != 0 {
+		return min(r.first, t.Content.Modified)
+	}
+	return t.Content.Modified
+}
+
 // order sorts the files from an index on by age, puts the files that are not rotated last, and numbers them.
 func (f *Follower) order(from int) {
+	written := map[*followed]int64{}
+	for _, t := range f.files[from:] {
+		written[t] = f.writtenAt(t)
+	}
 	slices.SortFunc(f.files[from:], func(a, b *followed) int {
-		return cmp.Or(cmp.Compare(a.Content.Modified, b.Content.Modified), strings.Compare(b.Path, a.Path))
+		return cmp.Or(cmp.Compare(written[a], written[b]), cmp.Compare(a.Content.Modified, b.Content.Modified),
+			strings.Compare(b.Path, a.Path))
 	})
 	if !f.scanned {
 		rehearse(f.files[from:])

@@ -19,8 +19,6 @@ type followed struct {
 	progress  progress
 	mode      readMode
 
-	// found is when this Follower found the file, zero for a position of an earlier one.
-	found time.Time
 	// changed is when the file last grew, and seen is when it was last open or listed.
 	changed time.Time
 	seen    time.Time

@@ -2,6 +2,7 @@ package logfile
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -77,32 +78,33 @@ func (o *otherTies) next(at int64) (number int64) {
 	return number
 }
 
-// tiesOfOthers returns the ties that the content continues. at is the time of its next entry.
-func (t *followed) tiesOfOthers(files []*followed, at int64) *otherTies {
+// tiesOfOthers returns the ties that a content continues. at is the time of its next entry.
+//
+// A log uses no number twice, except in a copy or an edit of a file. That needs the numbers which the file got, and
+// these depend only on the files before it.
+func (f *Follower) tiesOfOthers(t *followed, files []*followed, at int64) *otherTies {
 	others := &otherTies{}
-	first := cmp.Or(t.Ties.First, at)
 	for _, other := range files {
-		// A file that goes back to the first line and time of another file repeats that file, and needs its numbers.
-		repeated := other.Content.Head == t.Content.Head && other.Ties.First == first && other.Time > first
-		if other == t || repeated && !t.beginsAlikeByChance(other, first) {
-			continue
+		switch {
+		case other == t:
+		case !t.repeats(other, cmp.Or(t.Ties.First, at)):
+			others.files = append(others.files, &other.Ties)
+			others.newest = max(others.newest, other.Ties.newest())
+		case at <= other.Time:
+			f.tell(fmt.Errorf("two files of %s cover the same times, so their equal lines are stored once", t.Log),
+				time.Hour)
+			return others
 		}
-		others.files = append(others.files, &other.Ties)
-		others.newest = max(others.newest, other.Ties.newest())
 	}
 	return others
 }
 
-// beginsAlikeByChance reports whether the content is no copy or edit of a file with its first line and time. That
-// happens if a log's times are whole seconds, and a file is rotated within the second in which it begins.
-func (t *followed) beginsAlikeByChance(other *followed, first int64) bool {
-	wholeSeconds := first%int64(time.Second) == 0 && other.Time%int64(time.Second) == 0
-	rotatedAtOnce := !t.isCurrent() && time.Duration(t.Content.Modified-first).Abs() < time.Second
-	if !wholeSeconds || !rotatedAtOnce || other.file == nil {
-		return false
-	}
-	isCopy, _ := t.Content.isIn(other.file) // In doubt, no line is dropped.
-	return !isCopy
+// repeats reports whether one of two contents is a copy or an edit of the other. A clock runs forward, so successive
+// files share only the time at which one ends and the next begins. They cannot both go on from the same first time.
+func (t *followed) repeats(other *followed, first int64) bool {
+	// The fingerprint of a compressed file does not tell its first line.
+	sameLine := t.Content.Head == other.Content.Head || t.Content.Packed || other.Content.Packed
+	return sameLine && first != 0 && other.Ties.First == first && other.Time > first && max(t.Time, t.reader.final) > first
 }
 
 // rehearsalSize is the number of bytes at the end of a log's skipped files that are rehearsed.

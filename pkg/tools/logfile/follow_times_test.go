@@ -96,7 +96,6 @@ func TestFollowRepeatsNoLineOfAnEditedFile(t *testing.T) {
 		first, last, edit time.Duration
 	}{
 		"a short job":                     {"a.log", 100 * ms, 400 * ms, 400 * ms},
-		"a daemon's first second":         {"a.log", 0, time.Second, 300 * ms},
 		"a dated file":                    {"a.log.20000101", 0, time.Second, time.Second},
 		"a job that begins on a second":   {"a.log.20000101", 0, 400 * ms, 400 * ms},
 		"a job that finishes on a second": {"a.log.20000101", 600 * ms, time.Second, time.Second},
@@ -111,16 +110,26 @@ func TestFollowRepeatsNoLineOfAnEditedFile(t *testing.T) {
 				s.write(c.file, line(c.first, "begin")+line(c.first, "secret")+line(c.last, "last"))
 				require.NoError(s, os.Chtimes(s.path(c.file), at, at.Add(c.last)))
 				s.run(2 * time.Second)
-				s.write(".part", line(c.first, "begin")+line(c.first, "masked"))
-				if c.last <= c.edit {
-					s.write(".part", line(c.last, "last"))
-				}
+				s.write(".part", line(c.first, "begin")+line(c.first, "masked")+line(c.last, "last"))
 				require.NoError(s, os.Chtimes(s.path(".part"), at, at.Add(c.edit)))
 				s.rename(".part", c.file)
 				require.Equal(s, strings.Fields("begin secret last masked"), s.stored())
 			}, "a.log*")
 		})
 	}
+}
+
+// A file with a single time may as well have been rotated within the second in which the other one begins.
+func TestFollowRepeatsAnEditedFileWithASingleTime(t *testing.T) {
+	onSite(t, func(s *site) {
+		at := time.Now()
+		s.writeAt(at, "a.log", "begin", "secret")
+		s.writeAt(at.Add(time.Second), "a.log", "last")
+		s.run(2 * time.Second)
+		s.writeAt(at, ".part", "begin", "masked")
+		s.rename(".part", "a.log")
+		require.Equal(s, strings.Fields("begin secret last begin masked"), s.stored())
+	}, "a.log")
 }
 
 func TestFollowRepeatsNoLineOfACopyFromTheFirstSecond(t *testing.T) {

@@ -88,7 +88,7 @@ func TestFollowKnowsACopyThatIsRemovedAfterItWasOpened(t *testing.T) {
 		defer file.Close()
 
 		s.remove("a.log.1")
-		require.True(s, s.follower.isOriginal(s.follower.files[0], &possibleCopy{candidate: unknown[0], file: file}))
+		require.True(s, s.follower.waits(&possibleCopy{candidate: unknown[0], file: file}, map[fileID]suspect{}))
 	}, "*.log")
 }
 
@@ -100,12 +100,14 @@ func TestFollowReadsEqualFilesBesideALeftover(t *testing.T) {
 		s.rename("a.log", "a.log.tmp")
 		s.expect()
 		s.write("a.log.1", "same\n")
+		s.run(copyTime)
 		s.expect("same")
 	}, "*.log")
 
 	onSite(t, func(s *site) {
 		s.write("a.log.1", "same\n")
 		s.write("a.log.tmp", "same\n")
+		s.run(copyTime)
 		s.expect("same", "same")
 	}, ".")
 
@@ -152,6 +154,9 @@ func TestFollowReadsAGrowingFileThatRepeatsTheOneBefore(t *testing.T) {
 			require.NoError(s, os.Chtimes(s.path("a.log.20250315"), time.Time{}, time.Now()))
 			s.run(time.Second)
 		}
-		require.Greater(s, len(s.entries), lines+lines/2, "it is read before it ends")
+		require.Len(s, s.entries, lines, "it may be a slow copy")
+		s.write("a.log.20250315", "tick\n")
+		s.run(5 * time.Second)
+		require.Len(s, s.entries, 2*lines+1, "it is read as soon as it is longer than the other file")
 	}, ".")
 }

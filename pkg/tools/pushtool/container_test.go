@@ -45,3 +45,10 @@ func checkResumption(t *testing.T, fixture, log string, want ...string) {
 		require.Equal(s, want, s.lines(), fixture)
 	})
 }
+
+func TestPositionsWithAChecksumOfAllBytes(t *testing.T) {
+	const fixture = "testdata/positions-whole.json"
+	last := strings.Repeat("-", 1100)
+	checkResumption(t, fixture, "check\ngood\n"+last+"\nmore\n", "more")
+	checkResumption(t, fixture, "check\nFAIL\n"+last+"\n", last, "FAIL", "check")
+}
