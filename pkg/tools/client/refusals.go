@@ -33,6 +33,11 @@ func (e *StatusError) RefusesAll(streams int) bool {
 	return e.Stored <= 0 && len(counts) == 1 && counts[0][1] == strconv.Itoa(streams)
 }
 
+// DisallowsMetadata reports whether the store has refused lines because it takes no structured metadata.
+func (e *StatusError) DisallowsMetadata() bool {
+	return e.RejectsLines() && strings.Contains(e.Message, "structured metadata, but this feature is disallowed")
+}
+
 // MaxLineSize returns the size of the longest line that the store takes, if it has refused a longer one.
 func (e *StatusError) MaxLineSize() (size int, ok bool) {
 	m := maxLineSize.FindStringSubmatch(e.Message)

@@ -37,6 +37,9 @@ func (s *shipper) settle(ctx context.Context, parcels []*parcel) error {
 		return s.settle(ctx, b)
 	}
 
+	if s.omitsMetadata {
+		dropMetadata(parcels)
+	}
 	request := requestOf(parcels)
 	err := s.pushWatching(ctx, request)
 	var refused *client.StatusError
@@ -49,6 +52,11 @@ func (s *shipper) settle(ctx context.Context, parcels []*parcel) error {
 			return both(partition(parcels, request[:len(request)/2]))
 		}
 		s.deferStreams(request, refused)
+		return nil
+	case refused.DisallowsMetadata() && !s.omitsMetadata:
+		s.omitsMetadata = true
+		s.io.Notef("the store takes no structured metadata, so lines are sent without it: to keep it, set " +
+			"allow_structured_metadata in the store's limits_config, and restart this command")
 		return nil
 	case refused.RejectsLines():
 		accepted := acceptedTimes(request, refused)
@@ -71,6 +79,14 @@ func (s *shipper) settle(ctx context.Context, parcels []*parcel) error {
 	}
 	s.acknowledge(parcels)
 	return nil
+}
+
+func dropMetadata(parcels []*parcel) {
+	for _, p := range parcels {
+		for i := range p.Entries {
+			p.Entries[i].Metadata = nil
+		}
+	}
 }
 
 // pushWatching sends a request, and watches the files until it is answered.

@@ -207,3 +207,31 @@ func TestLabelsOfDocker(t *testing.T) {
 		require.Equal(s, map[storedEntry]bool{{labels, 1741940101e9, "up"}: true}, s.entries)
 	})
 }
+
+func TestFollowOmitsMetadataThatTheStoreRefuses(t *testing.T) {
+	asService(t, func(s *service) {
+		refusals := 0
+		s.answerWith(func(streams []wire.PushStream) (bool, error) {
+			for _, stream := range streams {
+				if len(stream.Entries[0].Metadata) > 0 {
+					refusals++
+					return false, &client.StatusError{
+						Status:  http.StatusBadRequest,
+						Message: "stream '{}' includes structured metadata, but this feature is disallowed.",
+					}
+				}
+			}
+			return true, nil
+		})
+		const head = "2025-03-14T08:15:01.000000001Z "
+		s.write("a.log", head+"stdout F same\n"+head+"stderr F same\n")
+		stop := s.start(s.logs)
+		time.Sleep(5 * time.Second)
+		s.write("a.log", head+"stdout F later\n")
+		time.Sleep(5 * time.Second)
+		_ = stop()
+		require.Equal(s, []string{"later", "same", "same"}, s.lines())
+		require.Equal(s, 1, refusals)
+		require.Equal(s, 1, strings.Count(s.notes.String(), "allow_structured_metadata"))
+	})
+}

@@ -118,6 +118,8 @@ type shipper struct {
 	// leeway has the times that the store is not known to refuse, relative to the present.
 	leeway       timeSpan
 	toldDeferral time.Time
+	// omitsMetadata is set once the store has refused structured metadata.
+	omitsMetadata bool
 
 	file *positionsFile
 	// saved is what the file has, as of savedAt. unsaved is set while it cannot be written.
