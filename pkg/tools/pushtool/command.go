@@ -85,9 +85,9 @@ directory. A link owned by another user is followed only if its owner may read t
   logstore push -label app=shop /var/log/shop
 
 With -follow the command can run as a service. It finds new files, follows rotations, and keeps its positions in a file, so that a restart, a
-kill or an outage of the store neither loses nor repeats a line. It exits with 0 on SIGTERM. Files below /var/log/pods also get the labels
-namespace, pod and container. In Docker's directory only the logs are read, with the labels container, image, compose_project and
-compose_service. In a pattern, ** stands for any number of directories.
+kill or an outage of the store neither loses nor repeats a line. Copies and edits of files may repeat lines. It exits with 0 on SIGTERM.
+Files below /var/log/pods also get the labels namespace, pod and container. In Docker's directory only the logs are read, with the labels
+container, image, compose_project and compose_service. In a pattern, ** stands for any number of directories.
 
   logstore push -follow /var/log/nginx '/srv/**/*.log'
   logstore push -follow -host=$HOSTNAME -journal -exclude='debug*' /var/log/shop /var/lib/docker/containers
@@ -159,7 +159,8 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.Func("exclude", "`PATTERN` of files to skip: a name such as '*.gz', or with a slash the path of a file or "+
 		"directory; may be repeated", p.exclude.Add)
 	set.StringVar(&p.host, "host", "", "`NAME` for the host label; unlike -label, this flag does not turn off the "+
-		"automatic filename and service_name labels")
+		"automatic filename and service_name labels. With -follow, plain files get the machine's name by default, "+
+		"except in the container image; -host= turns that off")
 	set.StringVar(&p.positions, "positions", "", "`FILE` in which -follow keeps its positions; by default, a file "+
 		"for this store, tenant, labels and paths in $XDG_STATE_HOME/logstore or ~/.local/state/logstore")
 	set.BoolVar(&p.restart, "restart", false,

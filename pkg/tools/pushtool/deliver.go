@@ -47,7 +47,7 @@ func (s *shipper) settle(ctx context.Context, parcels []*parcel) error {
 	case !errors.As(err, &refused):
 	case refused.IsTooLarge() && (len(parcels) > 1 || len(parcels[0].Entries) > 1):
 		return both(s.outbox.halve(parcels))
-	case refused.DefersStreams() && !s.flags.limitsRetries():
+	case refused.DefersStreams() && !s.flags.isGiven("retries"):
 		if len(request) > 1 && !refused.RefusesAll(len(request)) {
 			return both(partition(parcels, request[:len(request)/2]))
 		}

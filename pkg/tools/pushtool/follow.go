@@ -25,7 +25,7 @@ import (
 func (p *pushFlags) followFiles(ctx context.Context, out *cli.IO, cl *client.Client, args []string) error {
 	out.Stderr = &lockedWriter{w: out.Stderr} // The files are watched while a request is retried.
 	to := newPusher(p, cl, out)
-	if !p.limitsRetries() {
+	if !p.isGiven("retries") {
 		once := cl.WithoutRetries()
 		to.push = to.retrying(ctx, func(ctx context.Context, streams []wire.PushStream) error {
 			return once.Push(ctx, streams, p.compression)
@@ -45,10 +45,10 @@ func (p *pushFlags) followFiles(ctx context.Context, out *cli.IO, cl *client.Cli
 	return nil
 }
 
-// limitsRetries reports whether -retries was given.
-func (p *pushFlags) limitsRetries() (limited bool) {
-	p.set.Visit(func(f *flag.Flag) { limited = limited || f.Name == "retries" })
-	return limited
+// isGiven reports whether the command has a flag.
+func (p *pushFlags) isGiven(name string) (given bool) {
+	p.set.Visit(func(f *flag.Flag) { given = given || f.Name == name })
+	return given
 }
 
 type lockedWriter struct {

@@ -3,8 +3,10 @@ package pushtool
 import (
 	"cmp"
 	"maps"
+	"os"
 	"path/filepath"
 
+	"logstore/internal/imageargs"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -38,12 +40,25 @@ func (p *pusher) labelsOf(log string) map[string]string {
 		labels["compose_project"] = c.ComposeProject
 		labels["compose_service"] = c.ComposeService
 		service = cmp.Or(c.ComposeService, c.Name)
+	} else {
+		labels[hostLabel] = p.flags.defaultHost()
 	}
 	if len(p.flags.labels) == 0 {
 		labels["filename"] = log
 		labels[serviceLabel] = service
 	}
 	return p.flags.withGivenLabels(labels)
+}
+
+// defaultHost returns the host of a plain file if there is no -host, or "". Without it, the same file of two machines is
+// one stream, in which the store keeps only one of their equal lines. In the image, the name would change with each
+// container.
+func (p *pushFlags) defaultHost() string {
+	if !p.follow || p.isGiven("host") || imageargs.InImage() {
+		return ""
+	}
+	name, _ := os.Hostname() // A machine without a name gets no label.
+	return name
 }
 
 // withGivenLabels completes the labels that an input gives by -host and -label, and returns them.
