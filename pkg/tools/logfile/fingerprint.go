@@ -89,7 +89,8 @@ func (p *fingerprint) isIn(file *os.File) (bool, error) {
 	if errors.Is(err, io.EOF) {
 		return false, nil
 	}
-	return err == nil && crc32.ChecksumIEEE(head) == p.Head && crc32.ChecksumIEEE(tail) == p.Tail && whole == p.Whole, err
+	holds := crc32.ChecksumIEEE(head) == p.Head && crc32.ChecksumIEEE(tail) == p.Tail && whole == p.Whole
+	return err == nil && holds, err
 }
 
 // textOf returns the bytes of a file, decompressed if unpack is set. Damaged data end where the damage begins.

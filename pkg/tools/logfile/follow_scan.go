@@ -24,7 +24,9 @@ import (
 //
 // So names never say where a known content is. They choose among equal files, and give a log to a new content.
 func (f *Follower) scan() {
-	resumed := slices.DeleteFunc(slices.Clone(f.files), func(t *followed) bool { return t.isVerified() || t.Path != t.Log })
+	resumed := slices.DeleteFunc(slices.Clone(f.files), func(t *followed) bool {
+		return t.isVerified() || t.Path != t.Log
+	})
 	l, unknown, settled := f.locate()
 	for i := 0; i < maxSearches && !settled; i++ {
 		l, unknown, settled = f.locate()
@@ -209,7 +211,8 @@ func (f *Follower) add(c *candidate, suspects map[fileID]suspect) (*followed, er
 		return nil, err
 	}
 	tooShort := info.Size() == 0 || IsPacked(c.Path) && info.Size() < magicSize
-	if c.rank > originalRank && tooShort || f.waits(&possibleCopy{candidate: c, file: file, content: content}, suspects) {
+	copied := possibleCopy{candidate: c, file: file, content: content}
+	if c.rank > originalRank && tooShort || f.waits(&copied, suspects) {
 		return nil, file.Close()
 	}
 	t := &followed{Position: position, file: file, location: listed}

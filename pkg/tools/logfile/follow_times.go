@@ -104,7 +104,8 @@ func (f *Follower) tiesOfOthers(t *followed, files []*followed, at int64) *other
 func (t *followed) repeats(other *followed, first int64) bool {
 	// The fingerprint of a compressed file does not tell its first line.
 	sameLine := t.Content.Head == other.Content.Head || t.Content.Packed || other.Content.Packed
-	return sameLine && first != 0 && other.Ties.First == first && other.Time > first && max(t.Time, t.reader.final) > first
+	return sameLine && first != 0 && other.Ties.First == first &&
+		other.Time > first && max(t.Time, t.reader.final) > first
 }
 
 // rehearsalSize is the number of bytes at the end of a log's skipped files that are rehearsed.

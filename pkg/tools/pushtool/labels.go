@@ -50,8 +50,8 @@ func (p *pusher) labelsOf(log string) map[string]string {
 	return p.flags.withGivenLabels(labels)
 }
 
-// defaultHost returns the host of a plain file if there is no -host, or "". Without it, the same file of two machines is
-// one stream, in which the store keeps only one of their equal lines. In the image, the name would change with each
+// defaultHost returns the host of a plain file if there is no -host, or "". Without it, the same file of two machines
+// is one stream, in which the store keeps only one of their equal lines. In the image, the name would change with each
 // container.
 func (p *pushFlags) defaultHost() string {
 	if !p.follow || p.isGiven("host") || imageargs.InImage() {
