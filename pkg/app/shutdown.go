@@ -27,6 +27,7 @@ func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, termina
 	if !a.writes() {
 		return a.errNoIngester()
 	}
+	a.drainSyslog()
 	if !a.ingester.StopPushes() {
 		return fmt.Errorf("%w: the ingester is not running", writeapi.ErrUnavailable)
 	}
@@ -58,6 +59,7 @@ func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, termina
 // beginLeaving makes the member LEAVING. In a cluster, pushes then go to other members, so the log is sealed before
 // any step that a kill may cut off. A single store needs its log for as long as it serves requests.
 func (a *App) beginLeaving() {
+	a.drainSyslog()
 	a.ring.Leave()
 	if a.set.Clustered && a.writes() {
 		a.ingester.SealLogs()

@@ -41,3 +41,11 @@ func (a *App) listenSyslog() error {
 	}
 	return a.syslog.Listen()
 }
+
+// drainSyslog ends the connections of syslog while this member still stores lines. Syslog has no acknowledgements, so a
+// message that is read later is lost if the peers stop, too.
+func (a *App) drainSyslog() {
+	if a.syslog != nil {
+		a.syslog.CloseConnections()
+	}
+}

@@ -39,6 +39,11 @@ func (s *Server) deliver(ctx context.Context) {
 		if !s.push(ctx, c.streams(batch, s.limits())) {
 			s.lostAtShutdown.Add(int64(len(batch)))
 		}
+		for i := range batch {
+			if !batch[i].datagram {
+				s.unpushed.Add(-1)
+			}
+		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/backoff"
 	"logstore/pkg/limits"
 	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
@@ -54,19 +55,29 @@ type Server struct {
 	listeners []listener
 	// lostAtShutdown counts the messages that could not be pushed within Config.Grace.
 	lostAtShutdown atomic.Int64
+	// closing ends with CloseConnections, and closed is closed when all connections have ended.
+	closing      context.Context
+	beginClosing context.CancelFunc
+	closed       chan struct{}
+	// unpushed counts the messages that were read from connections, and are neither pushed nor lost yet.
+	unpushed atomic.Int64
 }
 
 // New returns a server. It binds no port.
 func New(cfg Config, deps Deps) *Server {
 	q := newQueue(cfg.UDPQueueSize)
 	m := newMetrics(deps.Registerer, q)
+	closing, beginClosing := context.WithCancel(context.Background())
 	return &Server{
-		cfg:         cfg,
-		deps:        deps,
-		queue:       q,
-		connections: &connections{limit: cfg.MaxConnections, metrics: m, active: map[*connection]struct{}{}},
-		metrics:     m,
-		warnings:    &warnings{log: deps.Log, last: map[string]time.Time{}},
+		closing:      closing,
+		beginClosing: beginClosing,
+		closed:       make(chan struct{}),
+		cfg:          cfg,
+		deps:         deps,
+		queue:        q,
+		connections:  &connections{limit: cfg.MaxConnections, metrics: m, active: map[*connection]struct{}{}},
+		metrics:      m,
+		warnings:     &warnings{log: deps.Log, last: map[string]time.Time{}},
 	}
 }
 
@@ -141,6 +152,24 @@ func (s *Server) unbind() {
 	}
 }
 
+// CloseConnections closes the ports of TCP and TLS, and waits until what has arrived there is pushed, for minGrace at
+// most. Run delivers the rest. The senders keep their next messages, which those of UDP cannot: that port stays open.
+func (s *Server) CloseConnections() {
+	if s.closing.Err() != nil {
+		return // An earlier call has waited.
+	}
+	s.beginClosing()
+	ctx, cancel := context.WithTimeout(context.Background(), minGrace)
+	defer cancel()
+	select {
+	case <-s.closed:
+	case <-ctx.Done():
+	}
+	for s.unpushed.Load() > 0 && ctx.Err() == nil {
+		_ = backoff.Sleep(ctx, readyPoll) // The loop looks at ctx.
+	}
+}
+
 // Run serves the ports of Listen until ctx ends. Then it reads what has arrived, for at most half of Config.Grace, and
 // delivers it within Config.Grace.
 func (s *Server) Run(ctx context.Context) error {
@@ -149,15 +178,21 @@ func (s *Server) Run(ctx context.Context) error {
 	abort, endReads := context.WithCancel(grace)
 	defer endReads()
 
-	var readers, delivery sync.WaitGroup
+	defer context.AfterFunc(ctx, s.beginClosing)()
+
+	var readers, listeners, delivery sync.WaitGroup
 	delivery.Go(func() { s.deliver(grace) })
 	if s.udp != nil {
 		readers.Go(func() { s.serveUDP(ctx, abort) })
 		readers.Go(func() { s.countSocketDrops(ctx) })
 	}
 	for _, l := range s.listeners {
-		readers.Go(func() { s.serveTCP(ctx, abort, grace, l) })
+		listeners.Go(func() { s.serveTCP(s.closing, abort, grace, l) })
 	}
+	readers.Go(func() {
+		listeners.Wait()
+		close(s.closed)
+	})
 
 	<-ctx.Done()
 	limit := max(s.cfg.Grace, minGrace)

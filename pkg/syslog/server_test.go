@@ -342,6 +342,45 @@ func TestShutdownEndsWithoutTheStore(t *testing.T) {
 	})
 }
 
+func TestCloseConnectionsWaitsForThePush(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil)
+		r.starting.Store(true)
+		conn := r.run().dial()
+		r.write(conn, "<13>one\n<13>open end")
+		time.AfterFunc(time.Second, func() { r.starting.Store(false) })
+		r.CloseConnections()
+		require.Equal(t, []string{"one", "open end"}, r.store.lines())
+		_, err := io.WriteString(conn, "<13>late\n")
+		require.Error(t, err)
+	})
+}
+
+func TestCloseConnectionsLeavesTheRestToRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil)
+		r.store.down = true
+		r.write(r.run().dial(), "<13>one\n")
+		begin := time.Now()
+		r.CloseConnections()
+		r.CloseConnections()
+		require.Equal(t, 2*time.Second, time.Since(begin))
+		r.store.change(func() { r.store.down = false })
+		r.after(time.Minute, "one")
+	})
+}
+
+func TestCloseConnectionsKeepsUDP(t *testing.T) {
+	r := newRig(t, listenOnLoopback)
+	require.NoError(t, r.Listen())
+	r.run().CloseConnections()
+	<-r.closed
+	_, err := new(net.Dialer).DialContext(t.Context(), "tcp", r.listeners[0].Addr().String())
+	require.Error(t, err)
+	r.write(r.dialSocket(r.udp.LocalAddr()), "<13>datagram")
+	require.Eventually(t, func() bool { return len(r.store.lines()) == 1 }, time.Minute, 10*time.Millisecond)
+}
+
 func listenOnLoopback(cfg *Config, _ *limits.Limits) {
 	cfg.ListenUDP, cfg.ListenTCP = "127.0.0.1:0", "127.0.0.1:0"
 }

@@ -116,7 +116,9 @@ func (s *Server) serveConnection(ctx context.Context, c *connection, l listener)
 			s.metrics.truncated.Inc()
 		}
 		c.markBusy()
+		s.unpushed.Add(1)
 		if !s.queue.put(ctx, f) {
+			s.unpushed.Add(-1)
 			s.lostAtShutdown.Add(1)
 		}
 		c.markIdle()
