@@ -15,6 +15,10 @@ test('a drop rule keeps the filters of the query, or is refused', () => {
   }
 });
 
+test('a pattern for which the store proposes no rule gets none', () => {
+  assert.equal(matchOf('{a="b"}', { ...kind('x'), selection: { stages: '|> "x"' } }, []), null);
+});
+
 test('a drop rule names the service, unless the store may know none', () => {
   const all = [kind('x', ['web']), kind('y', ['unknown_service'])];
   assert.equal(matchOf('{a="b"}', all[0], [all[0]]), '{a="b", service_name="web"} |> "x"');

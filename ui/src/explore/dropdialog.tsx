@@ -102,6 +102,8 @@ export function DropDialog({ query, row, rows, sampled, start, end, show, close 
             </span>
           </footer>
         </>
+      ) : !row.selection.rule ? (
+        <p>A rule for this pattern would also drop lines of other patterns. Write one by hand, with more filters.</p>
       ) : (
         <p>
           An ingest rule supports only a selector, line filters and filters on metadata. Remove the other filters and

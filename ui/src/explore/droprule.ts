@@ -33,7 +33,7 @@ function filtersOf(query: string): string | null {
 // matchOf returns the match of the rule for one of the patterns of a query, or null if a rule cannot select its lines.
 export function matchOf(query: string, kind: Kind, all: Kind[]): string | null {
   let match = filtersOf(query);
-  if (match === null || query.includes('__tenant_id__')) return null;
+  if (match === null || !kind.selection.rule || query.includes('__tenant_id__')) return null;
   const service = kind.services.length === 1 && kind.services[0];
   // A store that discovers no service names still reports unknown ones, which no filter would match.
   if (service && (service !== 'unknown_service' || all.some((o) => o.services.join() !== service))) {
