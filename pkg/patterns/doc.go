@@ -14,7 +14,8 @@
 // white space in the pattern is that of the line, and an omitted part of the line is a wildcard. An event without a
 // body has a filter on its metadata instead (events.go). The filter may find lines of other patterns, too, so a
 // Selection adds what tells them apart. It is derived from examples of each pattern (overlaps.go), and so are the
-// stages that make fields of wildcards (wildcards.go).
+// stages that make fields of wildcards (wildcards.go). For a path with wildcards, a Selection has a regular expression
+// instead, which keeps each wildcard within its segment (routes.go).
 //
 // A Miner is not safe for concurrent use; the other types are.
 package patterns

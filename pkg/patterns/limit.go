@@ -32,7 +32,7 @@ func limit(patterns []Pattern, n int) (_ []Pattern, cut bool) {
 		slices.SortStableFunc(known[n/2:], func(a, b Pattern) int { return urgency(b.Level) - urgency(a.Level) })
 		for _, p := range known[n:] {
 			p.Text, p.Message = miner.Wildcard, miner.Wildcard
-			p.Exact, p.Path, p.Filter = "", "", ""
+			p.Exact, p.Path, p.Filter, p.route = "", "", "", ""
 			rest = append(rest, p)
 		}
 		known = known[:n]
@@ -51,6 +51,7 @@ func urgency(level string) int {
 func (p *Pattern) shorten(slashes int) {
 	path, _, _ := strings.Cut(p.Path, "?")
 	if parts := strings.SplitN(path, "/", slashes+1); len(parts) > slashes && parts[slashes] != "" {
+		p.shortened = p.shortened || strings.Contains(parts[slashes], "/")
 		p.replace(path, strings.TrimSuffix(path, parts[slashes])+miner.Wildcard)
 	}
 }

@@ -192,7 +192,7 @@ func (s *series) observe(counted Sample) {
 
 // pattern returns the pattern of the series.
 func (s *series) pattern() Pattern {
-	p := Pattern{Text: s.before, Level: s.level, Path: s.path, Samples: s.samples, examples: s.examples}
+	p := Pattern{Text: s.before, Level: s.level, Path: s.path, route: s.route, Samples: s.samples, examples: s.examples}
 	var message string
 	if t := s.template; t != nil {
 		p.Text, message = s.around(t.String()), t.Message()

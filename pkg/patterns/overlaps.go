@@ -59,10 +59,11 @@ func findOverlaps(ctx context.Context, all []Pattern) (*overlaps, error) {
 	var withoutGram []int
 	for i := range all {
 		text := all[i].narrowest()
-		filter, err := linematch.NewFilter(&syntax.LineFilter{
-			Op:           syntax.LinePattern,
-			Alternatives: []syntax.LineMatch{{Text: text}},
-		})
+		op, match := syntax.LinePattern, text
+		if expr := all[i].routeExpression(); expr != "" {
+			op, match = syntax.LineMatches, expr
+		}
+		filter, err := linematch.NewFilter(&syntax.LineFilter{Op: op, Alternatives: []syntax.LineMatch{{Text: match}}})
 		if err != nil || all[i].Filter != "" {
 			continue
 		}

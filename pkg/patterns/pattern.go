@@ -30,6 +30,10 @@ type Pattern struct {
 	// Wildcards describe those of Message, if Request.Wildcards is set.
 	Wildcards []Wildcard
 
+	// route is the part of Text from the method or the key before the path to the byte after it.
+	route string
+	// shortened is set if the last wildcard of the path has replaced several segments.
+	shortened bool
 	// examples are some of its lines.
 	examples []string
 }
@@ -77,6 +81,7 @@ func Merge(patterns []Pattern) []Pattern {
 		if out[i].Exact != p.Exact {
 			out[i].Exact = ""
 		}
+		out[i].shortened = out[i].shortened || p.shortened
 		out[i].Samples = addSamples(out[i].Samples, p.Samples)
 		out[i].Services = append(out[i].Services, p.Services...)
 		out[i].examples = append(out[i].examples, p.examples...)

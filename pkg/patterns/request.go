@@ -20,6 +20,8 @@ type request struct {
 	key    string
 	method string
 	path   string
+	// route is the piece of before or after that has the path.
+	route string
 }
 
 // piece is the pattern of line[from:to].
@@ -45,7 +47,7 @@ func findRequest(line string, m *miner.Miner) (r request, path int, withMessage 
 		// The method and the path are slices of text, so their capacities tell their offsets.
 		start, path := from+cap(text)-cap(a.Method), from+cap(text)-cap(a.Path)
 		p, route := pathPiece(line, start, path)
-		return request{before: join(0, len(line), p), method: string(a.Method), path: route}, path, false
+		return request{before: join(0, len(line), p), method: string(a.Method), path: route, route: p.text}, path, false
 	}
 	pieces, r, path := requestFields(line, at)
 	switch {
@@ -153,6 +155,7 @@ func requestFields(line string, at miner.Place) (pieces []piece, r request, path
 			var p piece
 			path = f.From + max(0, strings.IndexAny(line[f.From:f.To], `/\h`))
 			p, r.path = pathPiece(line, f.Key, path)
+			r.route = p.text
 			pieces = append(pieces, p)
 		}
 		return true

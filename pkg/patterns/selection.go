@@ -28,7 +28,8 @@ type Selection struct {
 	// Exclusion has the stages that keep all other lines. Entries without a body have none.
 	Exclusion string `json:"exclusion,omitempty"`
 	// Rule is Stages for a drop rule. A rule also meets lines that the request has not seen, so it is narrower: it
-	// names any known level, and excludes every pattern of that level that the filter covers.
+	// names any known level, and excludes every pattern of that level that the filter covers. It is empty if it would
+	// still match an example of another pattern.
 	Rule string `json:"rule,omitempty"`
 
 	// inStreams is set if each service of the request is the value of a stream label.
@@ -37,6 +38,15 @@ type Selection struct {
 
 // narrowest returns the text for the filter |> that has the most literals.
 func (p *Pattern) narrowest() string { return cmp.Or(p.Exact, p.Text) }
+
+// lineFilter returns the line filter for the lines of the pattern without the first character of its operator, which is
+// "|" to keep them, or "!" to exclude them.
+func (p *Pattern) lineFilter() string {
+	if expr := p.routeExpression(); expr != "" {
+		return "~ " + quoteExpression(expr)
+	}
+	return "> " + strconv.Quote(p.narrowest())
+}
 
 // Query returns the query for the lines of the pattern. of is the query of a request that had Select set.
 func (p *Pattern) Query(of *syntax.LogQuery) (*syntax.LogQuery, error) {
@@ -138,7 +148,7 @@ func (s *selector) selection() Selection {
 		Service:   s.service,
 		Stages:    strings.TrimSpace(byLabels + " " + s.lineFilters(excluded)),
 		Exclusion: s.exclusion(excluded, service, level),
-		Rule:      s.rule(excluded, service, level),
+		Rule:      s.rule(rivals, excluded, service, level),
 	}
 	// The filter |> finds no empty line.
 	if p.Text == miner.Wildcard && len(p.examples) > 0 && strings.TrimSpace(strings.Join(p.examples, "")) == "" {
@@ -153,13 +163,10 @@ func (s *selector) needed(rivals []int) (excluded []int) {
 	// A short pattern may cover longer ones, so it comes first.
 	literalBytes := func(i int) int { return len(strings.ReplaceAll(s.all[i].narrowest(), miner.Wildcard, "")) }
 	slices.SortStableFunc(rivals, func(a, b int) int { return literalBytes(a) - literalBytes(b) })
-	remains := func(line []byte) bool {
-		return !slices.ContainsFunc(excluded, func(i int) bool { return s.filters[i].Keeps(nil, line) })
-	}
 	room := maxExclusionBytes
 	for _, i := range rivals {
-		size := len(s.all[i].narrowest()) + len(` !> ""`)
-		if size <= room && s.found[i][s.index] == nil && slices.ContainsFunc(s.found[s.index][i].lines, remains) {
+		size := len(" !") + len(s.all[i].lineFilter())
+		if size <= room && s.found[i][s.index] == nil && s.remains(i, excluded) {
 			excluded = append(excluded, i)
 			room -= size
 		}
@@ -167,15 +174,22 @@ func (s *selector) needed(rivals []int) (excluded []int) {
 	return excluded
 }
 
+// remains reports whether the filter of the pattern finds a line of a rival that no excluded pattern finds.
+func (s *selector) remains(rival int, excluded []int) bool {
+	return slices.ContainsFunc(s.found[s.index][rival].lines, func(line []byte) bool {
+		return !slices.ContainsFunc(excluded, func(i int) bool { return s.filters[i].Keeps(nil, line) })
+	})
+}
+
 func (s *selector) lineFilters(excluded []int) string {
-	filters := []string{"|> " + strconv.Quote(s.all[s.index].narrowest())}
+	filters := []string{"|" + s.all[s.index].lineFilter()}
 	for _, i := range excluded {
-		filters = append(filters, "!> "+strconv.Quote(s.all[i].narrowest()))
+		filters = append(filters, "!"+s.all[i].lineFilter())
 	}
 	return strings.Join(filters, " ")
 }
 
-func (s *selector) rule(excluded []int, service, level *labels.Matcher) string {
+func (s *selector) rule(rivals, excluded []int, service, level *labels.Matcher) string {
 	p := &s.all[s.index]
 	// A store that discovers no levels still reports unknown ones, which no rule would match.
 	namesLevel := level != nil || p.Level != "" && p.Level != "unknown"
@@ -191,6 +205,9 @@ func (s *selector) rule(excluded []int, service, level *labels.Matcher) string {
 			spared = append(spared, i)
 		}
 	}
+	if slices.ContainsFunc(rivals, func(i int) bool { return s.remains(i, spared) }) {
+		return ""
+	}
 	if namesLevel {
 		level = oneOf(levelLabel, p.Level)
 	}
@@ -204,7 +221,7 @@ func (s *selector) rule(excluded []int, service, level *labels.Matcher) string {
 // needs more than one filter. A regular expression takes the first alternative that matches. The web page turns these
 // stages into a line filter for a drop rule (ui/src/explore/droprule.ts).
 func (s *selector) exclusion(excluded []int, matchers ...*labels.Matcher) string {
-	own := s.all[s.index].narrowest()
+	own := &s.all[s.index]
 	kept := []string{`in_pattern=""`}
 	for _, m := range matchers {
 		if m != nil {
@@ -213,19 +230,23 @@ func (s *selector) exclusion(excluded []int, matchers ...*labels.Matcher) string
 		}
 	}
 	if len(excluded) == 0 && len(kept) == 1 {
-		return "!> " + strconv.Quote(own)
+		return "!" + own.lineFilter()
 	}
 	var expr strings.Builder
 	for _, i := range excluded {
-		expr.WriteString(expressionOf(s.all[i].narrowest()) + "|")
+		expr.WriteString(expressionOf(&s.all[i]) + "|")
 	}
 	whole := "(?s)^(?:" + expr.String() + "(?P<in_pattern>" + expressionOf(own) + "))$"
 	// After "drop in_pattern", an appended filter != or !~ would be read as a condition of that stage.
 	return regexpStage(whole) + " | " + strings.Join(kept, " or ") + ` | label_format in_pattern=""`
 }
 
-// expressionOf returns a regular expression for the whole lines that the filter |> with a pattern finds.
-func expressionOf(pattern string) string {
+// expressionOf returns a regular expression for the whole lines that the filter of a pattern finds.
+func expressionOf(p *Pattern) string {
+	if expr := p.routeExpression(); expr != "" {
+		return ".*" + expr + ".*"
+	}
+	pattern := p.narrowest()
 	expr := strings.ReplaceAll(regexp.QuoteMeta(pattern), miner.Wildcard, ".+")
 	if strings.HasPrefix(pattern, miner.Wildcard) {
 		return expr
@@ -233,11 +254,13 @@ func expressionOf(pattern string) string {
 	return ".*" + expr
 }
 
-func regexpStage(expr string) string {
+func regexpStage(expr string) string { return "| regexp " + quoteExpression(expr) }
+
+func quoteExpression(expr string) string {
 	if strconv.CanBackquote(expr) {
-		return "| regexp `" + expr + "`"
+		return "`" + expr + "`"
 	}
-	return "| regexp " + strconv.Quote(expr)
+	return strconv.Quote(expr)
 }
 
 // oneOf returns a matcher for some values of a label, or nil if no expression can hold them.

@@ -94,14 +94,15 @@ func TestSelectionsHaveTheLinesOfTheirPatterns(t *testing.T) {
 	}
 
 	found := s.described(t, everything)
-	require.Equal(t, `| service_name=~"shop\\.v2|web" `+
-		`|> "<_>GET /a/<_> <_>" !> "<_>GET /a/<_>/b <_>" !> "<_>GET /a/<_>/b/c <_>"`,
+	const segment = `[^/?"\s]+`
+	require.Equal(t, `| service_name=~"shop\\.v2|web" |~ `+"`.GET /a/"+segment+" .`",
 		found["info GET /a/<_>"].Selection.Stages)
+	const expr = "`.GET /a/" + segment + "/b/c .`"
 	require.Equal(t, Selection{
 		Service:   "web",
-		Stages:    `|> "<_>GET /a/<_>/b/c <_>"`,
-		Exclusion: `!> "<_>GET /a/<_>/b/c <_>"`,
-		Rule:      `|> "<_>GET /a/<_>/b/c <_>" | detected_level="info"`,
+		Stages:    "|~ " + expr,
+		Exclusion: "!~ " + expr,
+		Rule:      "|~ " + expr + ` | detected_level="info"`,
 		inStreams: true,
 	}, found["info GET /a/<_>/b/c"].Selection)
 	// A rule for several services also spares what only another service has written so far.
@@ -109,13 +110,11 @@ func TestSelectionsHaveTheLinesOfTheirPatterns(t *testing.T) {
 }
 
 func TestSelectionHasNoExclusionThatAnotherCovers(t *testing.T) {
-	s := newShop()
-	for i, path := range []string{"/a/1", "/a/1/b/2", "/a/1/b/2/c"} {
-		s.write("web", time.Duration(i), "unknown", `"GET `+path+` HTTP/1.1" 200 5`)
-	}
-	selection := s.described(t, everything)["unknown GET /a/<_>"].Selection
-	require.Equal(t, `|> "<_>GET /a/<_> <_>" !> "<_>GET /a/<_>/b/<_> <_>"`, selection.Stages)
-	require.Equal(t, selection.Stages+` !> "<_>GET /a/<_>/b/<_>/c <_>"`, selection.Rule)
+	all := []Pattern{{Text: "sent <_> now"}, {Text: "sent <_> to <_> now"}, {Text: "sent <_> to <_> again now"}}
+	require.NoError(t, selectAll(t.Context(), all, false))
+	selection := all[0].Selection
+	require.Equal(t, `|> "sent <_> now" !> "sent <_> to <_> now"`, selection.Stages)
+	require.Equal(t, selection.Stages+` !> "sent <_> to <_> again now"`, selection.Rule)
 }
 
 func TestWildcardsExtractTheirValues(t *testing.T) {
