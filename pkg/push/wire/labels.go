@@ -30,7 +30,7 @@ var labelParser = parser.NewParser(parser.Options{})
 
 // ParseLabels parses a label set in selector form, {a="b", c="d"}: any order, white space and a trailing comma are
 // allowed, and a value may be in back quotes or single quotes. The labels are sorted by name, with duplicates and empty
-// values. They retain nothing of the text.
+// values. They retain nothing of the text. In a value with an invalid escape, all backslashes are literal.
 func ParseLabels(text string) ([]labels.Label, error) {
 	if set, ok := parseCanonicalLabels(text); ok {
 		return set, nil
@@ -66,6 +66,12 @@ func parseAnyLabels(text string) ([]labels.Label, error) {
 		return nil, labelError(`expected "{", found %q`, truncate.Short(text))
 	}
 	set, err := labelParser.ParseMetric(escapeReplacements(text))
+	if err != nil && strings.Contains(text, `\`) {
+		// An error refers to the text as it was sent.
+		if literal, again := labelParser.ParseMetric(escapeReplacements(escapeBackslashes(text))); again == nil {
+			set, err = literal, nil
+		}
+	}
 	if err != nil {
 		return nil, &LabelError{err.Error()}
 	}
@@ -77,6 +83,31 @@ func parseAnyLabels(text string) ([]labels.Label, error) {
 		out = append(out, l)
 	})
 	return out, err
+}
+
+// leadingLabel matches the first label of a text, and captures its value in quotes. Only the next name, or the end of the
+// set, shows whether a backslash escapes a quote or is the last character of the value, as in "C:\logs\".
+var leadingLabel = regexp.MustCompile(`^[{,\s]*\w+\s*=\s*(` +
+	`"(?:[^"\\]|\\.)*"|"(?:[^"]|\\")*?"|'(?:[^'\\]|\\.)*'|'(?:[^']|\\')*?'|` + "`[^`]*`" +
+	`)\s*(?:,\s*\w+\s*=|,?\s*}\s*$)`)
+
+// escapeBackslashes makes all backslashes literal in the values that have an invalid escape. Vector escapes nothing in
+// a value, not even in a path of Windows.
+func escapeBackslashes(text string) string {
+	var out strings.Builder
+	for {
+		at := leadingLabel.FindStringSubmatchIndex(text)
+		if at == nil {
+			return out.String() + text
+		}
+		quoted := text[at[2]:at[3]]
+		if _, err := labelParser.ParseMetric(escapeReplacements("{a=" + quoted + "}")); err != nil {
+			quote, value := quoted[:1], strings.ReplaceAll(quoted[1:len(quoted)-1], `\`, `\\`)
+			quoted = quote + strings.ReplaceAll(value, quote, `\`+quote) + quote
+		}
+		out.WriteString(text[:at[2]] + quoted)
+		text = text[at[3]:]
+	}
 }
 
 // replacement is U+FFFD. It is valid text, but Prometheus' parser takes it for invalid UTF-8 unless it is escaped.

@@ -35,6 +35,18 @@ func TestParseLabels(t *testing.T) {
 	f(`{a="pr\ufffdfung"}`, "a", "pr\ufffdfung")
 	f("{c=`\\\ufffd\"\n`, b='\\'\ufffd\"', a=\"\\\\\ufffd\\xff`\"}", "a", "\\\ufffd\xff`", "b", "'\ufffd\"", "c", "\\\ufffd\"\n")
 	f("{a=\"1\", # a ` in a comment\n b=`\ufffd`}", "a", "1", "b", "\ufffd")
+
+	// In a value with an invalid escape, all backslashes are literal. Other values keep their escapes.
+	for _, path := range []string{
+		`C:\logs\shop\app.log`, `C:\Users\tom\new.log`, `\\server\share\a.log`, `C:\logs\`, `C:\temp\`, `\`,
+		`C:\x`, `D:\2027-01\9.log`, `C:\日本`, "\\\ufffd", `C:\logs\a, b=c}`, `\"C:\logs\" x`, `C:\'`, `\ud800`,
+	} {
+		f(`{a="`+path+`"}`, "a", path)
+		f(`{a="\t\"", b="`+path+`",c="", d="`+path+`", }`, "a", "\t\"", "b", path, "c", "", "d", path)
+	}
+	f("{a='C:\\logs\\', b=`\\q`}", "a", `C:\logs\`, "b", `\q`)
+	f(`{a="C:\temp\new"}`, "a", "C:\temp\new")
+	f(`{a="x\", b=\"y", c="\q"}`, "a", `x", b="y`, "c", `\q`)
 }
 
 func TestParseLabelsRefusals(t *testing.T) {
@@ -60,8 +72,8 @@ func TestParseLabelsRefusals(t *testing.T) {
 	f(`{a="b" c="d"}`, `1:8: parse error: unexpected identifier "c" in label set, expected "," or "}"`)
 	f(`{a="b}`, `1:4: parse error: unterminated quoted string`)
 	f(`{,}`, `1:2: parse error: unexpected "," in label set, expected identifier or "}"`)
-	f(`{a="\q"}`, `1:4: parse error: unknown escape sequence U+0071 'q'`)
-	f("{a=\"\\\ufffd\"}", "1:4: parse error: unknown escape sequence U+FFFD '\ufffd'")
+	f(`{a="\q" b="c"}`, `1:4: parse error: unknown escape sequence U+0071 'q'`)
+	f("{a=\"\\q\xff\"}", `1:4: parse error: unknown escape sequence U+0071 'q'`)
 	f("{a=\"\xff\"}", `1:4: parse error: invalid UTF-8 rune`)
 	f("{a=\"\ufffd\xff\"}", `1:4: parse error: invalid UTF-8 rune`)
 }
@@ -116,7 +128,7 @@ func TestCleanNames(t *testing.T) {
 
 // FuzzLabels checks that parsed labels stay the same when they are written and parsed again.
 func FuzzLabels(f *testing.F) {
-	for _, s := range []string{`{}`, `{a="b", c='d',}`, "{a=`b`}", `{a="\x00\""`, `{a=~"b"}`} {
+	for _, s := range []string{`{}`, `{a="b", c='d',}`, "{a=`b`}", `{a="\x00\""`, `{a=~"b"}`, `{a="C:\logs\", b="\q"}`} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
