@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -73,7 +74,7 @@ func parseAnyLabels(text string) ([]labels.Label, error) {
 		}
 	}
 	if err != nil {
-		return nil, &LabelError{err.Error()}
+		return nil, cmp.Or[error](refuseBareName(text), &LabelError{err.Error()})
 	}
 	var out []labels.Label
 	set.Range(func(l labels.Label) {
@@ -82,7 +83,26 @@ func parseAnyLabels(text string) ([]labels.Label, error) {
 		}
 		out = append(out, l)
 	})
-	return out, err
+	if err != nil {
+		return nil, cmp.Or(refuseBareName(text), err)
+	}
+	return out, nil
+}
+
+// foreignInName captures a dot or a character beyond ASCII that is outside of strings and comments.
+var foreignInName = regexp.MustCompile(stringOrComment.String() + `|([.[:^ascii:]])`)
+
+// refuseBareName returns Loki's error if a name without quotes has a dot or a character beyond ASCII, or else nil. Unlike
+// Loki's version of the parser, ours takes these characters, so it is given one that it refuses in their place.
+func refuseBareName(text string) error {
+	for _, at := range foreignInName.FindAllStringSubmatchIndex(text, -1) {
+		if at[2] >= 0 {
+			foreign, _ := utf8.DecodeRuneInString(text[at[2]:])
+			_, err := labelParser.ParseMetric(escapeReplacements(text[:at[2]]) + "\x00")
+			return &LabelError{strings.Replace(fmt.Sprint(err), `'\x00'`, fmt.Sprintf("%q", foreign), 1)}
+		}
+	}
+	return nil
 }
 
 // leadingLabel matches the first label of a text, and captures its value in quotes. Only the next name, or the end of the
