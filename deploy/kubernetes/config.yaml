@@ -67,3 +67,4 @@ data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+

@@ -12,6 +12,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logstore
+
 ---
 apiVersion: v1
 kind: ServiceAccount

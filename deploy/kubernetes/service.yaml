@@ -32,3 +32,4 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+

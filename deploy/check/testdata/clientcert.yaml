@@ -7,15 +7,16 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -25,9 +26,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -37,9 +38,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -126,13 +127,14 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -142,9 +144,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   type: ClusterIP
   selector:
@@ -162,9 +164,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -175,6 +177,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -184,9 +187,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -220,7 +223,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.14.0"
+          image: "logstore:0.15.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -312,6 +315,7 @@ spec:
         resources:
           requests:
             storage: 20Gi
+
 ---
 # Source: logstore/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -321,9 +325,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   selector:
     matchLabels:

@@ -7,15 +7,16 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -25,9 +26,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -37,9 +38,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -105,13 +106,14 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   S3_ENDPOINT: "https://s3.example.com"
   S3_BUCKET: "company-logs"
   S3_REGION: "eu-central-1"
+
 ---
 # Source: logstore/templates/extra.yaml
 apiVersion: v1
@@ -121,6 +123,7 @@ data:
 kind: ConfigMap
 metadata:
   name: 'logs-overrides'
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -130,9 +133,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   type: ClusterIP
   selector:
@@ -150,9 +153,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -163,6 +166,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -172,9 +176,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -208,7 +212,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.14.0"
+          image: "logstore:0.15.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -305,6 +309,7 @@ spec:
         - name: authority
           secret:
             secretName: private-ca
+
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1
@@ -314,9 +319,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
   annotations:
     alb.ingress.kubernetes.io/healthcheck-path: /ready
     alb.ingress.kubernetes.io/target-type: ip

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   podSelector:
     matchExpressions:
@@ -35,6 +35,7 @@ spec:
               - logstore-read
             matchLabels:
               app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: policy/v1
@@ -44,9 +45,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   maxUnavailable: 1
   selector:
@@ -62,9 +63,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -74,9 +75,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -135,13 +136,14 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: v1
@@ -151,9 +153,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   nginx.conf: |
     worker_processes auto;
@@ -215,13 +217,14 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
     app.kubernetes.io/component: gateway
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
   ports: [{name: http, port: 80, targetPort: http}]
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: v1
@@ -231,9 +234,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   selector:
     app.kubernetes.io/name: logstore-read
@@ -249,9 +252,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   type: ClusterIP
   selector:
@@ -269,9 +272,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -282,6 +285,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: apps/v1
@@ -291,9 +295,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   replicas: 2
   selector:
@@ -339,9 +343,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   selector:
     matchLabels:
@@ -367,7 +371,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.14.0"
+          image: "logstore:0.15.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -451,9 +455,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: logs-logstore-read}
   minReplicas: 2
@@ -463,6 +467,7 @@ spec:
       resource:
         name: cpu
         target: {type: Utilization, averageUtilization: 70}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -472,9 +477,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -508,7 +513,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.14.0"
+          image: "logstore:0.15.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -588,6 +593,7 @@ spec:
         resources:
           requests:
             storage: 20Gi
+
 ---
 # Source: logstore/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -597,9 +603,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   selector:
     matchLabels:

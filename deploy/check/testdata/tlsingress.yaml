@@ -7,15 +7,16 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -25,9 +26,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -37,9 +38,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -118,13 +119,14 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: v1
@@ -134,9 +136,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
   annotations:
     traefik.ingress.kubernetes.io/service.serversscheme: https
 spec:
@@ -145,6 +147,7 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http, appProtocol: https}
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -154,9 +157,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
   annotations:
     traefik.ingress.kubernetes.io/service.serversscheme: https
 spec:
@@ -176,9 +179,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -189,6 +192,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: apps/v1
@@ -198,9 +202,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   replicas: 2
   selector:
@@ -227,7 +231,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.14.0"
+          image: "logstore:0.15.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -314,9 +318,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -350,7 +354,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.14.0"
+          image: "logstore:0.15.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -435,6 +439,7 @@ spec:
         resources:
           requests:
             storage: 20Gi
+
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1
@@ -444,9 +449,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
   annotations:
     alb.ingress.kubernetes.io/backend-protocol: HTTPS
     alb.ingress.kubernetes.io/healthcheck-path: /ready

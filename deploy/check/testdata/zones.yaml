@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   podSelector:
     matchExpressions:
@@ -35,6 +35,7 @@ spec:
               - logstore-read
             matchLabels:
               app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: policy/v1
@@ -44,9 +45,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   maxUnavailable: 1
   selector:
@@ -62,9 +63,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
   annotations:
     eks.amazonaws.com/role-arn: arn:aws:iam::123456789012:role/logs
 ---
@@ -76,9 +77,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -137,13 +138,14 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -153,9 +155,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   type: ClusterIP
   selector:
@@ -173,9 +175,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -186,6 +188,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: autoscaling/v2
@@ -195,9 +198,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: logs-logstore}
   minReplicas: 6
@@ -222,9 +225,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.14.0"
+    app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.14.0
+    helm.sh/chart: logstore-0.15.0
 spec:
   serviceName: logs-logstore-gossip
   # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
@@ -261,7 +264,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.14.0"
+          image: "logstore:0.15.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
