@@ -126,6 +126,7 @@ func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	p.Start()
 	require.Equal(t, []string{"kept 1", "kept 2", "secret 3"}, o.lines(p))
 	require.NoError(t, p.Stop())
+	require.NoFileExists(t, filepath.Join(disk, "wal/deletes-applied"), "a rollback would leave it outdated")
 
 	// These records would hide the lines of the old chunk for some minutes.
 	require.NoError(t, os.RemoveAll(filepath.Join(bucket, "__logstore__/deletes/replaced")))

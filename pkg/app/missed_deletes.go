@@ -66,7 +66,14 @@ func (a *App) noteDeletes(upTo time.Time) {
 	}
 	n.upTo = upTo
 	if a.deletes != nil && atomicfile.Replace(n.path, upTo.UTC().AppendFormat(nil, time.RFC3339Nano), 0o644) != nil {
-		_ = os.Remove(n.path) // An outdated note would cost the lines that are pushed from now on.
+		n.remove()
+	}
+}
+
+// remove removes the file of the note, which may be nil. An outdated note would cost lines that are pushed later.
+func (n *deletesNote) remove() {
+	if n != nil {
+		_ = os.Remove(n.path) // There may be no file.
 	}
 }
 

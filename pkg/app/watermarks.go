@@ -59,6 +59,7 @@ func (a *App) reportStop(ctx context.Context) {
 		}
 		return
 	}
+	a.deletesNote.remove() // An earlier release may run next, and would not keep it up to date.
 	isRecorded, incarnation := a.ledger.Leave(ctx), a.ring.Self().Incarnation
 	if !a.ledger.TransfersAreReplicated() {
 		a.watermarks.AnnounceHandOver(ctx)
