@@ -114,7 +114,7 @@ func ofValue(value func(float64) float64, summary string) Function {
 
 // ofDate returns a function of seconds since 1970, which takes the time of the step by default.
 func ofDate[T ~int](part func(time.Time) T, summary string) Function {
-	f := ofValue(func(v float64) float64 { return float64(part(time.Unix(int64(v), 0).UTC())) }, summary)
+	f := ofValue(func(v float64) float64 { return float64(part(time.Unix(int64(math.Floor(v)), 0).UTC())) }, summary)
 	f.params[0].preset = func() SampleExpr { return &Call{Func: FnVector, Args: []SampleExpr{&Call{Func: FnTime}}} }
 	return f
 }

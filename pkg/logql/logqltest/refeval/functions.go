@@ -77,7 +77,7 @@ func join(in []Sample, name, separator string, sources []string) (out []Sample, 
 
 // apply returns what a function makes of one value and the numbers behind it.
 func apply(function string, v float64, numbers []float64) float64 {
-	date := time.Unix(int64(v), 0).UTC()
+	date := time.Unix(int64(math.Floor(v)), 0).UTC()
 	switch function {
 	case "abs":
 		return max(v, -v)
