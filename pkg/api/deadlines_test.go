@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -60,9 +61,16 @@ func slowServer(t *testing.T, q slowQuerier, answer time.Duration, http2 bool, w
 	})
 	srv := httptest.NewTestServer(t, handler)
 	srv.Config.ReadTimeout, srv.Config.WriteTimeout, srv.EnableHTTP2 = serverTimeout, serverTimeout, http2
-	srv.Client()
+	transport := srv.Client().Transport.(*http.Transport)
 	if http2 {
 		srv.URL = "https://example.com"
+	}
+	// A connection in memory buffers without a limit, unlike a socket.
+	dial := transport.DialContext
+	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		conn.(interface{ SetReadBufferSize(int) }).SetReadBufferSize(4 << 10)
+		return conn, err
 	}
 	return srv
 }
