@@ -49,7 +49,8 @@ func TestServicesRoute(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
 		var rows []string
 		for _, s := range answer.Services {
-			rows = append(rows, fmt.Sprintf("{%s %s %s %s {%s}}", s.Name, s.Lines, s.Requests, s.Errors, string(s.Latency.P95)))
+			p95 := string(s.Latency.P95)
+			rows = append(rows, fmt.Sprintf("{%s %s %s %s {%s}}", s.Name, s.Lines, s.Requests, s.Errors, p95))
 		}
 		require.Equal(t, "[{cron [0,0,0,1] null null {}} {edge [1,1,1,1] [1,1,1,1] [1,0,0,1] {[1,2,3,4]}} "+
 			"{shop [0,0,0,1] null [0,0,0,1] {[null,null,null,7]}} "+

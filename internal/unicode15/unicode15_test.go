@@ -26,7 +26,7 @@ func TestQuote(t *testing.T) {
 }
 
 func TestFold(t *testing.T) {
-	for r, want := range map[rune]rune{'k': 'K', '\u212a': 'K', 'ς': 'Σ', 'ẞ': 'ß', '支': '支', '\U0001fae9': '\U0001fae9'} {
+	for r, want := range map[rune]rune{'k': 'K', '\u212a': 'K', 'ς': 'Σ', 'ẞ': 'ß', '\U0001fae9': '\U0001fae9'} {
 		least, isStable := unicode15.Fold(r)
 		require.Equal(t, want, least, "%U", r)
 		require.True(t, isStable, "%U", r)

@@ -46,7 +46,8 @@ func appendOne(t *testing.T, l *Log) Position {
 func TestDelayedSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, disk, mayDelay := t.TempDir(), newCountingDisk(), true
-		l, err := Open(Config{Dir: dir, SegmentSize: 4096, Sync: true, MayDelaySync: func() bool { return mayDelay }}, disk)
+		cfg := Config{Dir: dir, SegmentSize: 4096, Sync: true, MayDelaySync: func() bool { return mayDelay }}
+		l, err := Open(cfg, disk)
 		require.NoError(t, err)
 
 		var all []Position
