@@ -36,7 +36,7 @@ for (const file of readdirSync(directory).filter((name) => /\.log(\.gz)?$/.test(
 // push spreads lines over the time from an instant to the end.
 async function push(stream, lines, from = start) {
   const all = lines.map((line, i) => [page.ns(from + ((end - from) * i) / lines.length), line]);
-  for (let i = 0; i < all.length; ) {
+  for (let i = 0; i < all.length;) {
     const body = JSON.stringify({ streams: [{ stream, values: all.slice(i, i + 200) }] });
     const headers = { 'Content-Type': 'application/json' };
     const res = await fetch('/loki/api/v1/push', { method: 'POST', headers, body });

@@ -11,7 +11,7 @@ const retries = 3;
 async function* readExport(response: Response) {
   const reader = (response.body as ReadableStream).pipeThrough(new TextDecoderStream()).getReader();
   const held: Entry[] = [];
-  for (let partial = ''; ; ) {
+  for (let partial = ''; ;) {
     const chunk = await reader.read().catch(() => null);
     // A proxy may end a broken response cleanly, so only the store's last record counts.
     if (!chunk || chunk.done) throw new Error('The connection to the store was lost.');
@@ -46,7 +46,7 @@ export async function* allLines(
   pauseMs = 1000,
 ) {
   let span = whole;
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     try {
       const init = { signal, headers: lineHeaders('Source=ui', flags), cache: 'no-store' as const };
       const response = await request('/logstore/api/v1/export', { query, ...span, incomplete: 'ok' }, init);

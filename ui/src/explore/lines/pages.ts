@@ -38,7 +38,7 @@ const pageSize = 5000;
 // the next page. allowed is a limit that the store is known to accept, for a store that rejects larger pages.
 export async function* allPages(load: Load, whole: Span, allowed: number) {
   let limit = Math.max(pageSize, allowed);
-  for (let span = whole; !isEmpty(span); ) {
+  for (let span = whole; !isEmpty(span);) {
     const { entries, warnings } = await load(span, limit).catch((error) => {
       if (!(error instanceof LokiError) || error.status !== 400 || limit === allowed) throw error;
       limit = allowed;
