@@ -6,7 +6,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 version=$1 out=$2
 shift 2
-nfpm=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
+# 2.49.2 depends on a version of github.com/anchore/ar that could not be downloaded.
+nfpm=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 mkdir -p "$out"
