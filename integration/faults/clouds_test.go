@@ -186,7 +186,7 @@ func TestFailpointsOnClouds(t *testing.T) {
 	onClouds(t, "gcs", func(t *testing.T, on cloud) {
 		walked := 0
 		for _, point := range failpoints(t) {
-			if point == stateCopied || (!harness.Soak() && !slices.Contains(short, point)) {
+			if isCoveredElsewhere(point) || (!harness.Soak() && !slices.Contains(short, point)) {
 				continue
 			}
 			walked++

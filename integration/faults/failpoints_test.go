@@ -27,7 +27,7 @@ func TestFailpoints(t *testing.T) {
 		if forCompactor(point) {
 			continue // TestCompactionFailpoints covers these.
 		}
-		if point == stateCopied {
+		if isCoveredElsewhere(point) {
 			continue
 		}
 		walked++
@@ -81,6 +81,9 @@ func onStores(t *testing.T, name string, stores []string, test func(t *testing.T
 
 // stateCopied is passed only by a store with several object stores. TestCrashWhileStateIsCopied covers it.
 const stateCopied = "home/carried"
+
+// isCoveredElsewhere reports whether pushes do not pass a point. Package loki kills a store that replays the log of Loki.
+func isCoveredElsewhere(point string) bool { return point == stateCopied || point == "app/loki-chunk" }
 
 func forCompactor(point string) bool {
 	group, _, _ := strings.Cut(point, "/")
