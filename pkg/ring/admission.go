@@ -16,6 +16,9 @@ import (
 //
 // A process without a valid proof is a candidate: it is in neither the state nor a snapshot, and its entry is not
 // passed on. Members of release 0.15.0 prove nothing, so a candidate is admitted if Deps.Vouches knows it as one.
+//
+// A candidate from the members file may be a member that is down and has unflushed lines. So it stays in the state, but
+// is unhealthy, unless it turns out to be running and is not admitted.
 
 const (
 	proofSeparator = " proof="
@@ -111,6 +114,7 @@ func (r *Ring) review(ctx context.Context, p process, c *candidate) {
 			c.logged = true
 			r.log.Warn("peer has not proved the cluster secret, keeping it out of the ring; if it is a member, give "+
 				"it the same logstore.auth.cluster_secret", "member", p.id, "addr", p.addr)
+			r.unlist(p)
 		}
 		return
 	}
@@ -124,6 +128,17 @@ func (r *Ring) review(ctx context.Context, p process, c *candidate) {
 		r.gossip.broadcast(news)
 	}
 	r.touch()
+}
+
+// unlist removes a process from this member's state, and leaves no tombstone for others.
+func (r *Ring) unlist(p process) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.state[p.id].process() == p {
+		delete(r.state, p.id)
+		delete(r.watch, p.id)
+		r.touch()
+	}
 }
 
 // awaitCandidates gives running members of the last release the time to call this one. Otherwise it would choose its

@@ -130,7 +130,10 @@ func TestOlderMembersAreAdmitted(t *testing.T) {
 		cfg.Keys = clusterKeys
 		m = launchVouching(t, cfg, func(m Member) bool { return called.Load() && m.ID != "member-4" })
 		time.Sleep(admissionTimeout / 2)
-		require.Equal(t, all("PENDING", "member-1"), m.states(), "it waits, and does not trust its file")
+		require.Equal(t, "PENDING", m.states()["member-1"], "it waits")
+		for _, member := range m.Members() {
+			require.Equal(t, member.Self, member.Healthy, "it does not trust %s for being in its file", member.ID)
+		}
 		called.Store(true)
 		time.Sleep(7 * time.Minute)
 		require.Equal(t, all("ACTIVE", "member-1", "member-2"), m.states())
@@ -154,5 +157,25 @@ func TestOlderMembersAreAdmitted(t *testing.T) {
 		time.Sleep(7 * time.Minute)
 		require.Equal(t, all("ACTIVE", "member-1"), m.states())
 		require.False(t, m.HasOlderAt(addr))
+	})
+}
+
+// Queries must warn of its lines, and delete requests must wait for it.
+func TestOlderMemberThatIsDownStaysMissing(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		cfg := keyedConfig(n, 1, 0, secretproof.Keys{})
+		cfg.MembersFile = filepath.Join(t.TempDir(), "members")
+		m, down := launch(t, cfg), launch(t, keyedConfig(n, 2, 0, secretproof.Keys{}))
+		time.Sleep(time.Minute)
+		m.end()
+		down.end()
+
+		cfg.Keys = clusterKeys
+		m = launchVouching(t, cfg, func(Member) bool { return false })
+		time.Sleep(2 * time.Minute)
+		require.Len(t, m.Members(), 2)
+		require.False(t, m.Members()[1].Healthy)
+		require.False(t, m.HasOlderAt(down.Self().Addr))
+		require.NoError(t, m.Forget("member-2"))
 	})
 }

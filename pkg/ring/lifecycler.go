@@ -33,8 +33,8 @@ func (r *Ring) runLifecycler(ctx context.Context) error {
 	defer r.gossip.close()
 	run, stop := context.WithCancel(context.WithoutCancel(ctx))
 	kept := make(chan error, 1)
-	go func() { kept <- r.runHeartbeat(run) }()
 	var wg sync.WaitGroup
+	wg.Go(func() { kept <- r.runHeartbeat(run) })
 	wg.Go(func() { r.gossip.rejoin(run) })
 	if r.cfg.Keys.Secret != "" {
 		wg.Go(func() { r.runAdmission(run) })

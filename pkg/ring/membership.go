@@ -173,7 +173,7 @@ func (r *Ring) healthyLocked(e memberEntry, now time.Time) bool {
 	if r.isOwn(e.ID) {
 		return true
 	}
-	if r.gossip.isDead(e.Body.Incarnation) {
+	if c := r.candidates[e.process()]; r.gossip.isDead(e.Body.Incarnation) || c != nil && !c.admitted {
 		return false
 	}
 	w := r.watch[e.ID]

@@ -41,9 +41,10 @@ func (r *Ring) loadMembers() {
 		return
 	}
 	for _, e := range entries {
-		if e.ID == r.cfg.ID || e.Body.State < Active || e.Body.State == Left || !r.admitsLocked(e.process(), e.Body.Build, e) {
+		if e.ID == r.cfg.ID || e.Body.State < Active || e.Body.State == Left {
 			continue
 		}
+		r.admitsLocked(e.process(), e.Body.Build, e) // Without a proof it is listed all the same, as a missing member.
 		r.state[e.ID] = e
 		r.watch[e.ID] = &watched{seen: time.Now(), recalled: true, unhealthy: true}
 	}
