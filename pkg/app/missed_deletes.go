@@ -36,8 +36,7 @@ type deletesNote struct {
 	upTo time.Time
 }
 
-// openDeletesNote reads the note before the write-ahead log is opened. Without a note, the member has kept up with all
-// requests that could be processed before its last write.
+// openDeletesNote reads the note before the write-ahead log is opened.
 func (a *App) openDeletesNote() {
 	dir := a.set.Ingester.WALDir
 	if !a.writes() || dir == "" {
@@ -48,9 +47,17 @@ func (a *App) openDeletesNote() {
 		n.lastWrite = info.ModTime()
 	}
 	a.deletesNote = n
-	if !atomicfile.Load(n.path, a.logger, n.upTo.UnmarshalText) {
-		a.noteDeletes(n.lastWrite.Add(-a.set.Deletes.CancelPeriod))
+	atomicfile.Load(n.path, a.logger, n.upTo.UnmarshalText)
+}
+
+// beginDeletesNote writes the first note. In doubt lines stay, so of the requests that are processed by now, only those
+// count as missed that were created after the last write. Pending requests can still be missed.
+func (a *App) beginDeletesNote() {
+	upTo := a.deletesNote.lastWrite
+	if processed := a.requests.LastProcessed(); a.requests.IsRecent() && processed.Before(upTo) {
+		upTo = time.UnixMilli(max(processed.UnixMilli(), 0))
 	}
+	a.noteDeletes(upTo)
 }
 
 // noteDeletes raises the time of the note.
@@ -106,6 +113,9 @@ func (a *App) applyMissedDeletes(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+	}
+	if n.upTo.IsZero() {
+		a.beginDeletesNote()
 	}
 	missed, upTo := a.requests.ProcessedAfter(n.upTo), a.requests.LastProcessed()
 	if len(missed) == 0 {

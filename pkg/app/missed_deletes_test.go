@@ -31,12 +31,14 @@ func TestFormatOfTheDeletesNote(t *testing.T) {
 		return string(text)
 	}
 
-	// An earlier release has left no note. No request can have been processed within its cancel period.
+	// An earlier release has left no note.
 	identity, written := filepath.Join(dir, "identity"), time.Date(2026, 3, 2, 10, 0, 0, 0, time.UTC)
 	require.NoError(t, os.WriteFile(identity, nil, 0o600))
 	require.NoError(t, os.Chtimes(identity, written, written))
 	a := open()
-	require.Equal(t, "2026-03-01T10:00:00Z", note())
+	require.Zero(t, a.deletesNote.upTo)
+	a.noteDeletes(a.deletesNote.lastWrite)
+	require.Equal(t, "2026-03-02T10:00:00Z", note())
 
 	later := written.Add(1500 * time.Millisecond)
 	a.noteDeletes(later)
