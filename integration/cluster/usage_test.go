@@ -9,6 +9,7 @@ import (
 	"os"
 	"regexp"
 	"strconv"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -164,15 +165,28 @@ func TestUsage(t *testing.T) {
 
 	t.Run("a noisy stream counts before its skip indexes are uploaded", func(t *testing.T) {
 		const flushed = "loki_ingester_chunks_flushed_total"
-		const hedged = "logstore_distributor_hedged_writes_total"
-		// After a hedged write, replicas end their chunks at different lines, and the estimate counts a part of a chunk
-		// twice. So another service is tried then.
+		// A third member gets some pushes after a hedged write, and while a replica counts as slow. Replicas then end
+		// their chunks at different lines, and the estimate counts a part of a chunk twice. So another service is tried.
+		appends := func() (counts []float64) {
+			for i := range c.Members {
+				ingester := fmt.Sprintf(`ingester="loki-%d"`, i+1)
+				counts = append(counts, c.Members[0].Metric("loki_distributor_ingester_appends_total", ingester))
+			}
+			return counts
+		}
 		var service string
 		var before float64
-		for try, hedges := 0, -1.0; hedges != c.Metric(hedged); try++ {
-			require.Less(t, try, 6, "each service has had a hedged write")
-			service, before, hedges = fmt.Sprint("noisy", try), c.Metric(flushed), c.Metric(hedged)
+		for try, isSteady := 0, false; !isSteady; try++ {
+			require.Less(t, try, 10, "the pushes of each service have gone to all members")
+			service, before = fmt.Sprint("noisy", try), c.Metric(flushed)
+			earlier := appends()
 			pushNoise(t, c.Members[0], service, now.Add(-time.Hour))
+			added := appends()
+			for i := range added {
+				added[i] -= earlier[i]
+			}
+			slices.Sort(added)
+			isSteady = slices.Equal(added, []float64{0, 20, 20})
 		}
 		harness.Eventually(t, time.Minute, "chunks are flushed", func() bool { return c.Metric(flushed) > before+3 })
 		require.EventuallyWithT(t, func(t *assert.CollectT) {
