@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"os"
 	"regexp"
-	"strconv"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -166,7 +166,7 @@ func TestUsage(t *testing.T) {
 	t.Run("a noisy stream counts before its skip indexes are uploaded", func(t *testing.T) {
 		const flushed = "loki_ingester_chunks_flushed_total"
 		// A third member gets some pushes after a hedged write, and while a replica counts as slow. Replicas then end
-		// their chunks at different lines, and the estimate counts a part of a chunk twice. So another service is tried.
+		// their chunks at different lines, and the estimate counts part of a chunk twice. Another service is tried.
 		appends := func() (counts []float64) {
 			for i := range c.Members {
 				ingester := fmt.Sprintf(`ingester="loki-%d"`, i+1)
