@@ -54,6 +54,8 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
+    
+
 ---
 # What the secret says of the bucket comes before this.
 apiVersion: v1

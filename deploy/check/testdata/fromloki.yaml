@@ -29,6 +29,7 @@ metadata:
     app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.15.0
+
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -124,6 +125,7 @@ data:
       boltdb_shipper:
         active_index_directory: /data/index
         cache_location: /data/index-cache
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -143,6 +145,7 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
+
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.

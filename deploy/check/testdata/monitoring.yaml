@@ -29,6 +29,7 @@ metadata:
     app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.15.0
+
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -89,6 +90,8 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
+    
+
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -126,6 +129,7 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
+
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.

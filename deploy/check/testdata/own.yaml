@@ -29,6 +29,7 @@ metadata:
     app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.15.0
+
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -76,6 +77,8 @@ data:
       aws: {endpoint: "${S3_ENDPOINT:}", bucketnames: "${S3_BUCKET}", access_key_id: "${S3_ACCESS_KEY:}", secret_access_key: "${S3_SECRET_KEY:}"}
     compactor: {retention_enabled: true}
     limits_config: {retention_period: 7d}
+    
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -95,6 +98,7 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
+
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.

@@ -54,6 +54,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -66,6 +67,7 @@ metadata:
     app.kubernetes.io/version: "0.15.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.15.0
+
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -126,6 +128,8 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
+    
+
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -208,6 +212,7 @@ data:
         }
       }
     }
+
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: v1
@@ -243,6 +248,7 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -262,6 +268,7 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
+
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.
@@ -334,6 +341,7 @@ spec:
       volumes:
         - {name: config, configMap: {name: logs-logstore-gateway}}
         - {name: tmp, emptyDir: {}}
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: apps/v1
@@ -446,6 +454,7 @@ spec:
           emptyDir: {}
         - name: data
           emptyDir: {}
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: autoscaling/v2
