@@ -91,7 +91,7 @@ func TestLokisWAL(t *testing.T) {
 			p := harness.NewProcess(t, dir, "-config.file="+config, "-ingester.max-global-streams-per-user=1",
 				"-validation.reject-old-samples.max-age=1s", "-distributor.max-line-size=1")
 
-			report := harness.Output(t, "config", "check", config)
+			report, advised := harness.Output(t, "config", "check", config), false
 			if tc.unflushed == 0 {
 				require.NotContains(t, report, walWarning)
 			} else {
@@ -101,7 +101,9 @@ func TestLokisWAL(t *testing.T) {
 					p.Launch()
 					require.NotZero(t, p.Wait(time.Minute), point)
 				}
-				p.Env = nil // The last kill has followed the upload of the index, so the log counts as flushed.
+				// The last kill has followed the upload of the index, so the log counts as flushed. The killed store
+				// may have noticed that: it checks the log while it uploads the files of the run before.
+				p.Env, advised = nil, strings.Contains(p.Log(), walFlushed)
 			}
 
 			for run := range 2 {
@@ -110,7 +112,9 @@ func TestLokisWAL(t *testing.T) {
 				require.Len(t, lines, tc.lines)
 				require.False(t, warned)
 				require.NoError(t, p.Stop())
-				require.Equal(t, run == 0, strings.Contains(p.Log(), walFlushed), p.Log())
+				if run > 0 || !advised {
+					require.Equal(t, run == 0, strings.Contains(p.Log(), walFlushed), p.Log())
+				}
 				require.NotContains(t, p.Log(), "replaying the WAL of Loki")
 			}
 			require.Equal(t, before, filesOfLoki(t, dir))
