@@ -45,9 +45,15 @@ func guardsOf(f syntax.LabelFilter) []guard {
 	case *syntax.AndFilter:
 		return append(guardsOf(f.Left), guardsOf(f.Right)...)
 	case *syntax.OrFilter:
-		if left, right := guardsOf(f.Left), guardsOf(f.Right); len(left) > 0 && len(right) > 0 {
-			return []guard{slices.Concat(left[0], right[0])}
+		var either guard
+		for _, alternative := range f.Alternatives() {
+			guards := guardsOf(alternative)
+			if len(guards) == 0 {
+				return nil
+			}
+			either = append(either, guards[0]...)
 		}
+		return []guard{either}
 	case *syntax.StringFilter:
 		if g := guardOf(f.Matcher); len(g) > 0 {
 			return []guard{g}
@@ -137,6 +143,8 @@ type labelGuard struct {
 	// names are the labels. The guard says nothing about an entry if its stream or metadata maySupply one of them.
 	names      []string
 	predicates []skipindex.Predicate
+	// alternatives is nil behind a stage that writes the line.
+	alternatives guard
 	// levels are the alternatives that a detected level may satisfy.
 	levels []alternative
 	// texts finds one text for each alternative in a verbatim line. It is nil if no parser precedes the filter.
@@ -182,7 +190,7 @@ func (g guard) compile(parsed, delimited bool) (out labelGuard, ok bool) {
 			out.levels = append(out.levels, a)
 		}
 	}
-	out.names = slices.Compact(out.names)
+	out.names, out.alternatives = slices.Compact(out.names), g
 	if !parsed {
 		out.predicates = []skipindex.Predicate{inMetadata}
 		return out, true

@@ -76,13 +76,13 @@ func effectiveFilter(f syntax.LabelFilter, mayHaveFailed bool) syntax.LabelFilte
 			return &syntax.AndFilter{Left: left, Right: right}
 		}
 	case *syntax.OrFilter:
-		if effectiveFilter(f.Left, mayHaveFailed) == nil {
-			return nil
-		}
-		// The left side runs first, and may set the error of an entry or handle it.
-		touchesErrors := hasNumberFilter(f.Left) || slices.ContainsFunc(filterNames(f.Left), isErrorLabel)
-		if !touchesErrors && effectiveFilter(f.Right, mayHaveFailed) == nil {
-			return nil
+		for _, alternative := range f.Alternatives() {
+			if effectiveFilter(alternative, mayHaveFailed) == nil {
+				return nil
+			}
+			if hasNumberFilter(alternative) || slices.ContainsFunc(filterNames(alternative), isErrorLabel) {
+				break // It runs before the others, and may set the error of an entry or handle it.
+			}
 		}
 	}
 	return f

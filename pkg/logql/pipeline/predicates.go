@@ -45,6 +45,34 @@ func (p *Pipeline) TextTest(stream labels.Labels) *skipindex.TextTest {
 	return nil
 }
 
+// RequiredTexts returns lists of texts. If an entry of a stream passes the pipeline, and its line and the values of its
+// metadata are verbatim, then each list has a text that is part of one of them. An empty text requires nothing.
+func (p *Pipeline) RequiredTexts(stream labels.Labels) (lists [][]string) {
+	for _, m := range p.leading.filters {
+		for _, group := range m.RequiredGroups() {
+			texts := make([]string, len(group))
+			for i, l := range group {
+				if !l.Fold {
+					texts[i] = l.Text
+				}
+			}
+			lists = append(lists, texts)
+		}
+	}
+	for i := range p.guards {
+		if g := &p.guards[i]; g.alternatives != nil && g.levels == nil && g.appliesTo(stream) {
+			texts := make([]string, len(g.alternatives))
+			for k, a := range g.alternatives {
+				if runs := a.runs(false); len(runs) > 0 {
+					texts[k] = runs[0].text
+				}
+			}
+			lists = append(lists, texts)
+		}
+	}
+	return lists
+}
+
 // Predicates returns what a block of a stream must hold if one of its entries is to pass the pipeline.
 func (p *Pipeline) Predicates(stream labels.Labels) []skipindex.Predicate {
 	out := p.Within(stream).texts

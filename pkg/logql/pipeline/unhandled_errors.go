@@ -97,7 +97,11 @@ func (e errorState) afterFilter(f syntax.LabelFilter) errorState {
 		if slices.ContainsFunc(filterNames(f), isErrorLabel) {
 			return handledErrors
 		}
-		return max(e.afterFilter(f.Left), e.afterFilter(f.Right))
+		after := noErrors
+		for _, alternative := range f.Alternatives() {
+			after = max(after, e.afterFilter(alternative))
+		}
+		return after
 	case *syntax.NumberFilter:
 		return e.afterFailure()
 	case *syntax.StringFilter:

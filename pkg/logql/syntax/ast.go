@@ -118,6 +118,15 @@ type (
 	OrFilter struct{ Left, Right LabelFilter }
 )
 
+// Alternatives returns the operands of a chain such as a or b or c, in the order in which they are tried. Code that
+// looks at a whole side at each or would cost the square of their number.
+func (f *OrFilter) Alternatives() []LabelFilter {
+	if left, ok := f.Left.(*OrFilter); ok {
+		return append(left.Alternatives(), f.Right)
+	}
+	return []LabelFilter{f.Left, f.Right}
+}
+
 // Extraction names a label and the expression that fills it, as in json a="b.c".
 type Extraction struct {
 	Name, Expression string

@@ -66,7 +66,7 @@ func either(left, right [][]need) [][]need {
 	if left == nil || right == nil {
 		return nil
 	}
-	return [][]need{slices.Concat(left[0], right[0])}
+	return [][]need{append(left[0], right[0]...)}
 }
 
 func needsOfFilter(filter syntax.LabelFilter) [][]need {
@@ -80,7 +80,7 @@ func needsOfFilter(filter syntax.LabelFilter) [][]need {
 	case *syntax.IPFilter:
 		return [][]need{{{name: f.Name}}}
 	case *syntax.AndFilter:
-		return slices.Concat(needsOfFilter(f.Left), needsOfFilter(f.Right))
+		return append(needsOfFilter(f.Left), needsOfFilter(f.Right)...)
 	case *syntax.OrFilter:
 		return either(needsOfFilter(f.Left), needsOfFilter(f.Right))
 	}
