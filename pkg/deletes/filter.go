@@ -6,10 +6,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/cpupool"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/model"
 )
 
 // Filter is a compiled part of a request. It is immutable and safe for concurrent use.
@@ -85,35 +83,4 @@ func (f *Filter) Overlaps(first, last int64) bool { return first <= f.Last && la
 // Covers reports whether the filter deletes all lines of the closed span.
 func (f *Filter) Covers(first, last int64) bool {
 	return f.pipe == nil && f.First <= first && last <= f.Last
-}
-
-// Matcher matches the entries of one stream against filters. It is not safe for concurrent use.
-type Matcher struct {
-	filters []*Filter
-	streams []*pipeline.Stream
-	cpu     *cpupool.Slot
-}
-
-// NewMatcher returns a matcher for filters that select the stream.
-func NewMatcher(filters []*Filter, lbls labels.Labels) *Matcher {
-	m := &Matcher{filters: filters, streams: make([]*pipeline.Stream, len(filters))}
-	for i, f := range filters {
-		if f.pipe != nil {
-			m.streams[i] = f.pipe.ForStream(lbls)
-		}
-	}
-	return m
-}
-
-// Match reports whether one of the filters deletes the entry.
-func (m *Matcher) Match(ts int64, line []byte, metadata []model.Pair) bool {
-	for i, f := range m.filters {
-		if ts < f.First || ts > f.Last {
-			continue
-		}
-		if f.pipe == nil || m.streams[i].WithSlot(m.cpu).Keeps(ts, line, metadata) {
-			return true
-		}
-	}
-	return false
 }
