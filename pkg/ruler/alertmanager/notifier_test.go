@@ -235,7 +235,7 @@ func TestQueueIsBounded(t *testing.T) {
 	taken := q.take(2)
 	require.Equal(t, []string{"b", "c"}, names(taken), "the oldest was dropped")
 	put("b")
-	require.Equal(t, 0, q.putBack(taken), "there is newer word of b")
+	require.Equal(t, 0, q.putBack(taken, false), "there is newer word of b")
 	require.Equal(t, []string{"c", "d", "b"}, names(q.take(9)))
 	require.Zero(t, q.len())
 }

@@ -58,11 +58,11 @@ func (q *queue) take(n int) []*Alert {
 	return out
 }
 
-// putBack returns alerts that were not delivered to the front, unless a newer version of them is queued.
-func (q *queue) putBack(alerts []*Alert) (dropped int) {
+// putBack returns alerts that were not delivered to the front or to the end, unless a newer version of them is queued.
+func (q *queue) putBack(alerts []*Alert, atEnd bool) (dropped int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	var front []uint64
+	var back []uint64
 	for _, a := range alerts {
 		h := a.Labels.Hash()
 		if _, ok := q.items[h]; ok {
@@ -73,9 +73,13 @@ func (q *queue) putBack(alerts []*Alert) (dropped int) {
 			continue
 		}
 		q.items[h] = a
-		front = append(front, h)
+		back = append(back, h)
 	}
-	q.order = append(front, q.order...)
+	if atEnd {
+		q.order = append(q.order, back...)
+	} else {
+		q.order = append(back, q.order...)
+	}
 	return dropped
 }
 

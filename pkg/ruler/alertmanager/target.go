@@ -93,28 +93,34 @@ func (t *target) drain(ctx context.Context) {
 }
 
 // sendBatch sends the oldest alerts of the queue in their order, in as many requests as their size needs. It returns
-// false if some must be retried.
+// false in an outage. If a request fails while the Alertmanager is up, its body may be the cause. So it is split, and
+// an alert that fails alone waits behind all others.
 func (t *target) sendBatch(ctx context.Context) bool {
 	left := t.queue.take(batchSize)
 	defer t.queue.finish()
 	defer func() { t.n.metrics.length.WithLabelValues(t.n.tenant, t.name).Set(float64(t.queue.len())) }()
-	var arrived []*Alert
+	var arrived, failed []*Alert
+	defer func() { t.n.drop(t.queue.putBack(failed, true)) }()
 	for limit := maxBodyBytes; len(left) > 0; {
 		var retry bool
 		body, count, err := encode(left, limit)
 		if err == nil {
 			retry, err = t.send(ctx, body)
 		}
-		if isTooLarge(err) && count > 1 {
+		isOutage := retry && !t.isUp(ctx)
+		if count > 1 && (isTooLarge(err) || retry && !isOutage) {
 			limit = len(body) / 2
 			continue
 		}
 		t.record(left[:count], retry, err)
-		if retry {
-			t.n.drop(t.queue.putBack(left))
+		switch {
+		case isOutage:
+			t.n.drop(t.queue.putBack(left, false))
 			return false
-		}
-		if err == nil {
+		case retry:
+			failed = append(failed, left[0])
+			t.health.reject(reasonOf(err), left[:1]) // The arrival of other alerts must not hide it.
+		case err == nil:
 			arrived = append(arrived, left[:count]...)
 		}
 		left = left[count:]
@@ -123,7 +129,16 @@ func (t *target) sendBatch(ctx context.Context) bool {
 	if len(arrived) > 0 {
 		t.health.succeed(arrived)
 	}
+	if len(failed) > 0 {
+		_ = backoff.Sleep(ctx, t.n.cfg.MinBackoff) // Later alerts wait, too, so the pause does not grow.
+	}
 	return true
+}
+
+// isUp reports whether the Alertmanager accepts an empty list of alerts.
+func (t *target) isUp(ctx context.Context) bool {
+	_, err := t.n.post(ctx, t.endpoint, []byte("[]"))
+	return err == nil
 }
 
 // record counts and logs the result of a request.
@@ -182,7 +197,7 @@ func (t *target) send(ctx context.Context, body []byte) (retry bool, err error) 
 		if attempt == 1 { // In strict turns with the empty list, a balancer could send each body to its dead backend.
 			continue
 		}
-		if _, down := t.n.post(ctx, t.endpoint, []byte("[]")); down != nil {
+		if !t.isUp(ctx) {
 			return retry, err
 		}
 	}

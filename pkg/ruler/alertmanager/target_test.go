@@ -218,7 +218,7 @@ func TestLostConnectionsDropNoAlert(t *testing.T) {
 }
 
 func TestOutageAmidABatchRepeatsOnlyTheRest(t *testing.T) {
-	p := newProxied(t, answer503, func(number, _ int) bool { return number == 2 })
+	p := newProxied(t, answer503, func(number, _ int) bool { return number == 2 || number == 3 })
 	n, err := New(DefaultConfig, "t", NewMetrics(prometheus.NewRegistry()), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	defer n.client.CloseIdleConnections()
@@ -235,4 +235,28 @@ func TestOutageAmidABatchRepeatsOnlyTheRest(t *testing.T) {
 	_, got := p.seen()
 	require.Equal(t, namesOf(alerts), got)
 	require.Zero(t, to.health.state())
+}
+
+func TestFailingRequestHoldsUpNoOtherAlert(t *testing.T) {
+	p := newProxied(t, answer503, above(16<<10))
+	n, stop := start(t, nil, nil, p.URL)
+	many := sized("a", 100, 500)
+	deliver(t, n, many)
+	_, got := p.seen()
+	require.Equal(t, namesOf(many), got)
+	require.Nil(t, n.failure())
+
+	// More than a batch of alerts fail even alone.
+	large, later := sized("large", batchSize+1, 17<<10), sized("later", 1, 100)
+	n.Send(large)
+	n.Send(later)
+	require.Eventually(t, func() bool { return !n.lastDelivery(later[0].Labels).IsZero() && countsOf(n, p).sent == 101 },
+		time.Minute, time.Millisecond)
+	require.NotNil(t, n.failure())
+	require.Zero(t, n.lastDelivery(large[0].Labels))
+
+	deliver(t, n, sized("large", batchSize+1, 0))
+	require.Nil(t, n.failure())
+	require.Zero(t, countsOf(n, p).dropped)
+	stop()
 }
