@@ -49,18 +49,19 @@ func newDivergence(synced, current fingerprintSource, reg prometheus.Registerer,
 	})}
 }
 
-// confirm is the time after which rules must still differ: they may be written while members read them.
-const confirm = time.Second
+const (
+	// confirm is the time between two readings of a comparison.
+	confirm = time.Second
+	// syncedReadings outlast the pause between two synchronisations, so a deployment makes no member read its store.
+	syncedReadings = 2 + int(settled/confirm)
+)
 
 // run compares every period, and soon after Changed.
 func (s *divergence) run(ctx context.Context, period time.Duration) {
 	for {
-		differ := s.compare(ctx, s.synced)
+		differ := s.compare(ctx, s.synced, syncedReadings)
 		if len(differ) > 0 {
-			differ = s.compare(ctx, s.current)
-		}
-		if len(differ) > 0 && backoff.Sleep(ctx, confirm) == nil {
-			differ = s.compare(ctx, s.current)
+			differ = s.compare(ctx, s.current, 2)
 		}
 		if ctx.Err() != nil {
 			return
@@ -86,14 +87,38 @@ func (s *divergence) Changed() {
 	}
 }
 
-// compare returns the members with different rules, by tenant. Members that do not answer, or cannot read all rules, are
-// omitted.
-func (s *divergence) compare(ctx context.Context, of fingerprintSource) map[string][]string {
+// compare returns the members whose rules differ in several readings, by tenant. Members read a store one after the
+// other, so edits of a shared store make them differ, too. But then the rules of both members change between the
+// readings. So a new difference counts only if the rules of one of them stay the same.
+func (s *divergence) compare(ctx context.Context, of fingerprintSource, readings int) map[string][]string {
+	found := s.read(ctx, of)
+	for ; readings > 1 && len(found) > 0 && backoff.Sleep(ctx, confirm) == nil; readings-- {
+		before := found
+		found = slices.DeleteFunc(s.read(ctx, of), func(d difference) bool {
+			// Only this goroutine writes s.differ.
+			return !slices.Contains(s.differ[d.tenant], d.member) && !slices.ContainsFunc(before, d.continues)
+		})
+	}
+	differ := map[string][]string{}
+	for _, d := range found {
+		differ[d.tenant] = append(differ[d.tenant], d.member)
+	}
+	return differ
+}
+
+// difference has the fingerprints of a tenant's rules on this member and on another one.
+type difference struct{ tenant, member, own, other string }
+
+func (d difference) continues(before difference) bool {
+	return d.tenant == before.tenant && d.member == before.member && (d.own == before.own || d.other == before.other)
+}
+
+// read returns the differences of one reading. Members that do not answer, or cannot read all rules, are omitted.
+func (s *divergence) read(ctx context.Context, of fingerprintSource) (found []difference) {
 	own, err := of.own(ctx)
 	if err != nil {
 		return nil // sync reports the error
 	}
-	differ := map[string][]string{}
 	for _, other := range of.others(ctx) {
 		if other.Err != nil {
 			if !errors.Is(other.Err, rpc.ErrUnknown) {
@@ -105,11 +130,11 @@ func (s *divergence) compare(ctx context.Context, of fingerprintSource) map[stri
 		maps.Copy(tenants, other.Value)
 		for id := range tenants {
 			if own[id] != other.Value[id] {
-				differ[id] = append(differ[id], other.Member.ID)
+				found = append(found, difference{id, other.Member.ID, own[id], other.Value[id]})
 			}
 		}
 	}
-	return differ
+	return found
 }
 
 func (s *divergence) update(differ map[string][]string) {
