@@ -3,9 +3,12 @@ package api
 import (
 	"errors"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
+	"logstore/internal/membudget"
 	"logstore/internal/truncate"
 	"logstore/pkg/auth"
 	"logstore/pkg/ruler"
@@ -85,13 +88,36 @@ func (a *API) getRuleGroup(w http.ResponseWriter, r *http.Request, id string) er
 	return writeRules(w, g, append(warnings, a.deps.Ruler.DeliveryWarnings(r.Context(), id)...))
 }
 
-func (a *API) setRuleGroup(w http.ResponseWriter, r *http.Request, id string) error {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, rules.MaxGroupSize))
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
-		return &statusError{status: http.StatusRequestEntityTooLarge, text: "the rule group is larger than 10 MiB"}
+// takeDecoding takes the memory for decoding a rule group. An ordinary group needs none, so that it can be saved while
+// queries hold the budget.
+func takeDecoding(r *http.Request, text []byte) error {
+	const free = 1 << 20
+	return membudget.Of(r.Context()).Take(max(0, rules.DecodingBytes(text)-free))
+}
+
+// readGroup returns the body of a request that changes a rule group, and takes the memory for decoding it.
+func readGroup(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	limited := http.MaxBytesReader(w, r.Body, rules.MaxGroupSize)
+	body, err := io.ReadAll(&countedForm{ReadCloser: limited, memory: membudget.Of(r.Context()), free: freeFormBytes})
+	if err == nil {
+		err = takeDecoding(r, body)
 	}
+	switch {
+	case errors.As(err, new(*http.MaxBytesError)):
+		return nil, &statusError{status: http.StatusRequestEntityTooLarge, text: "the rule group is larger than 10 MiB"}
+	case errors.Is(err, membudget.ErrTooLarge):
+		return nil, &statusError{status: http.StatusRequestEntityTooLarge,
+			text: "the rule group needs too much memory to be parsed: split it, or give the process more memory"}
+	case err != nil && !errors.Is(err, membudget.ErrFull):
+		return nil, badRequest("unable to read rule group: %v", err)
+	}
+	return body, err
+}
+
+func (a *API) setRuleGroup(w http.ResponseWriter, r *http.Request, id string) error {
+	body, err := readGroup(w, r)
 	if err != nil {
-		return badRequest("unable to read rule group: %v", err)
+		return err
 	}
 	return a.accepted(w, a.deps.Ruler.SetGroup(r.Context(), id, r.PathValue("namespace"), body))
 }
@@ -128,6 +154,14 @@ func writeRules(w http.ResponseWriter, v any, warnings []string) error {
 	}
 	for _, warning := range warnings {
 		text = append([]byte(rules.WarningComment+warning+"\n"), text...)
+	}
+	namespaces, _ := v.(map[string][]rules.Group)
+	for _, namespace := range slices.Sorted(maps.Keys(namespaces)) {
+		for _, g := range namespaces[namespace] {
+			if g.InFile {
+				text = append(text, rules.FileComment(namespace, g.Name)...)
+			}
+		}
 	}
 	w.Header().Set("Content-Type", "application/yaml")
 	_, err = w.Write(text)

@@ -1,13 +1,13 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
 	"net/http"
 	"slices"
 
 	"logstore/internal/truncate"
 	"logstore/pkg/ruler"
-	"logstore/pkg/ruler/rules"
 )
 
 // listSingleRules answers with the rules as they are written, in the form that changeRule takes.
@@ -23,7 +23,11 @@ func (a *API) listSingleRules(w http.ResponseWriter, r *http.Request, id string)
 }
 
 func (a *API) changeRule(w http.ResponseWriter, r *http.Request, id string) error {
-	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, rules.MaxGroupSize))
+	body, err := readGroup(w, r)
+	if err != nil {
+		return err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	var change ruler.RuleChange
 	if err := decoder.Decode(&change); err != nil {

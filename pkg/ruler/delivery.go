@@ -101,16 +101,21 @@ func (run *runner) confirmResolutions() bool {
 
 // resolveRemoved tells Alertmanager that the alerts of a stopped runner have ended, because their rules were removed.
 func (run *runner) resolveRemoved(got *loaded) {
-	var others []*rules.Group
-	for namespace, groups := range got.groups[run.key.tenant] {
-		for i := range groups {
-			if g := &groups[i].group; namespace != run.key.namespace || g.Name != run.key.group {
-				others = append(others, g)
+	resolutions := func(stored ...storedGroup) []rules.DueAlert {
+		var others []*rules.Group
+		for i := range stored {
+			if e := &stored[i]; e.namespace != run.key.namespace || e.group.Name != run.key.group {
+				others = append(others, &e.group)
 			}
 		}
+		return run.eval.Resolutions(time.Now(), others)
 	}
-	if ended := run.eval.Resolutions(time.Now(), others); len(ended) > 0 {
-		run.r.deps.Notify(run.key.tenant, ended)
+	if len(resolutions()) > 0 {
+		// A reading is not atomic: it may have this group without a rule, and yet miss the earlier edit that moved it.
+		later := got.later()
+		if ended := resolutions(append(got.sorted(run.key.tenant), later.sorted(run.key.tenant)...)...); len(ended) > 0 {
+			run.r.deps.Notify(run.key.tenant, ended)
+		}
 	}
 	run.r.dirty.Store(true) // The saved state still has the alerts.
 }

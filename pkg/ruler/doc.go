@@ -32,6 +32,12 @@
 // groups of the tenant that the API wrote to its store. A member that evaluates no rules refuses changes that the others
 // would not see (reach.go).
 //
+// # Edits
+//
+// Each edit requests a synchronisation on all members. With many groups, these requests wait up to two seconds after the
+// last one, so a deployment costs few. An object is read when a listing first shows its size and time, and once more
+// when no other version can get that time (store_bucket.go).
+//
 // # Delivery
 //
 // A member that cannot deliver a tenant's alerts says so in the status of each group that it evaluates, so any member

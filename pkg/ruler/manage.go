@@ -23,6 +23,7 @@ func (r *Ruler) Groups(ctx context.Context, tenant, namespace string, want map[s
 		}
 		for _, e := range entries {
 			if g, ok := filter(e.group, want); ok {
+				g.InFile = e.file != "" && r.Writable()
 				out[ns] = append(out[ns], g)
 			}
 		}
@@ -104,14 +105,17 @@ func (r *Ruler) decodeNew(text []byte) (rules.Group, error) {
 	return g, nil
 }
 
+// InFileText ends the refusal to change a group of a rule file. Commands of other releases look for it.
+const InFileText = "which the API does not change"
+
 // inFile refuses a change of a group that is in a rule file.
 func inFile(e *storedGroup) error {
-	return invalid(fmt.Sprintf("group %q of namespace %q is in the file %s, which the API does not change",
+	return invalid(fmt.Sprintf("group %q of namespace %q is in the file %s, "+InFileText,
 		e.group.Name, e.namespace, path.Base(e.file)))
 }
 
-// set is SetGroup for a decoded group.
-func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group) error {
+// CheckGroup returns an error if no store would accept a group.
+func CheckGroup(namespace string, g *rules.Group) error {
 	if err := g.CheckRegexps(); err != nil {
 		return invalid(err.Error())
 	}
@@ -121,11 +125,37 @@ func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group
 	if len(namespace) > maxName || len(g.Name) > maxName {
 		return errLongName
 	}
+	return nil
+}
+
+// admit returns the growth of a tenant's memory by a group, or refuses the group.
+func (r *Ruler) admit(ctx context.Context, tenant, namespace string, g *rules.Group) (int64, error) {
 	r.storeMu.Lock()
 	defer r.storeMu.Unlock()
-	got := r.deps.Store.load(ctx, tenant, true)
+	objects, key := r.deps.Store.objects, groupKey(tenant, namespace, g.Name)
+	if growth, err := r.memory.admit(tenant, g, objects.cache[key].entries); err == nil {
+		return growth, nil
+	}
+	objects.load(ctx, tenant, false) // Another member may have just stored the group.
+	return r.memory.admit(tenant, g, objects.cache[key].entries)
+}
+
+// set is SetGroup for a decoded group. The quota comes first, because it bounds the work of the validation.
+func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group) error {
+	growth, err := r.admit(ctx, tenant, namespace, &g)
+	if err != nil {
+		return err
+	}
+	if err := CheckGroup(namespace, &g); err != nil {
+		return err
+	}
+	r.storeMu.Lock()
+	defer r.storeMu.Unlock()
+	got := r.deps.Store.recentNames(ctx)
+	if r.deps.Limits.For(tenant).RulerMaxRuleGroupsPerTenant > 0 { // The count must be exact.
+		got = r.deps.Store.load(ctx, tenant, true)
+	}
 	n := 1
-	var replaced *rules.Group
 	for ns, entries := range got.groups[tenant] {
 		for _, e := range entries {
 			switch {
@@ -133,23 +163,16 @@ func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group
 				n++
 			case e.file != "":
 				return inFile(&e)
-			default:
-				// The list has only names. A group that cannot be read is charged as a new one.
-				if stored, err := r.deps.Store.objects.get(ctx, tenant, namespace, g.Name); err == nil {
-					replaced = &stored
-				}
 			}
 		}
 	}
 	if err := r.checkLimits(tenant, n, len(g.Rules)); err != nil {
 		return err
 	}
-	if err := r.memory.admit(tenant, &g, replaced); err != nil {
-		return err
-	}
 	if err := r.deps.Store.objects.set(ctx, tenant, namespace, &g); err != nil {
 		return fmt.Errorf("cannot store the rule group: %w", err)
 	}
+	r.memory.charge(tenant, growth)
 	for _, w := range g.Warnings() { // The stored group lacks these keys.
 		r.log.Warn(ignoredKeyMessage, "tenant", tenant, "namespace", namespace, "warning", w)
 	}
@@ -198,7 +221,10 @@ const allGroups = ""
 func (r *Ruler) delete(ctx context.Context, tenant, namespace, group string) (int, error) {
 	r.storeMu.Lock()
 	defer r.storeMu.Unlock()
-	got := r.deps.Store.load(ctx, tenant, true)
+	got := r.deps.Store.recentNames(ctx)
+	if !got.has(key{tenant, namespace, group}) {
+		got = r.deps.Store.load(ctx, tenant, true)
+	}
 	n := 0
 	for _, e := range got.groups[tenant][namespace] {
 		if group != allGroups && e.group.Name != group {

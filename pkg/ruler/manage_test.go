@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/objstore"
+	"logstore/pkg/ruler/rules"
 )
 
 // unlistedBucket fails all listings.
@@ -18,9 +19,10 @@ func (unlistedBucket) List(context.Context, string, func(objstore.ObjectInfo) er
 
 func TestDeletionWithoutAListingFailsIfGroupsMayBeLeft(t *testing.T) {
 	m, c := editable(t)
-	for _, name := range []string{"a", "b", "uncached"} { // Each change reads the groups before it.
+	for _, name := range []string{"a", "b"} {
 		require.NoError(t, m.ChangeRule(t.Context(), "t", "ns", RuleChange{Group: name, New: alertRule(name, 1)}))
 	}
+	c.put(t, rules.Group{Name: "uncached"})
 	m.deps.Ruler.Store.objects.bucket = unlistedBucket{c.bucket}
 	require.NoError(t, m.DeleteGroup(t.Context(), "t", "ns", "a"))
 	require.ErrorIs(t, m.DeleteNamespace(t.Context(), "t", "ns"), objstore.ErrUnavailable)

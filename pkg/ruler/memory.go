@@ -58,23 +58,29 @@ func (m *groupsMemory) count(got *loaded) {
 	m.held = held
 }
 
-// admit counts a group that is about to be stored, or refuses it. replaced is the stored group of its name, or nil.
-// Only growth can be refused, and stored groups are evaluated whatever they take.
-func (m *groupsMemory) admit(tenant string, g, replaced *rules.Group) error {
+// admit returns the growth by a group that is about to be stored, or refuses it. replaced has the stored group of its
+// name, if any. Only growth can be refused, and stored groups are evaluated whatever they take.
+func (m *groupsMemory) admit(tenant string, g *rules.Group, replaced []storedGroup) (int64, error) {
 	growth := groupMemory(g, syntax.ParsedBytes)
-	if replaced != nil {
-		growth -= groupMemory(replaced, syntax.ParsedBytes)
+	for i := range replaced {
+		growth -= groupMemory(&replaced[i].group, syntax.ParsedBytes)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	held, allowed := m.held[tenant], m.quota.Allowed(tenant, m.held)
 	if growth > 0 && held+growth > allowed {
-		return invalid(fmt.Sprintf("the rule group needs %s of memory, and the tenant's groups take %s of the %s "+
+		return 0, invalid(fmt.Sprintf("the rule group needs %s of memory, and the tenant's groups take %s of the %s "+
 			"allowed: delete groups, or give the members more memory",
 			bytesize.FormatIEC(growth), bytesize.FormatIEC(held), bytesize.FormatIEC(allowed)))
 	}
-	m.held[tenant] += growth // The next synchronisation counts again.
-	return nil
+	return growth, nil
+}
+
+// charge counts the growth by a group that has been stored, until the next synchronisation counts all groups.
+func (m *groupsMemory) charge(tenant string, growth int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.held[tenant] += growth
 }
 
 func groupMemory(g *rules.Group, ofExpr func(string) int64) int64 {

@@ -69,6 +69,9 @@ func New(cfg Config, deps Deps) (*Ruler, error) {
 	}, nil
 }
 
+// pausePerTenGroups is how long a request for a synchronisation waits after the last one.
+const pausePerTenGroups = 200 * time.Millisecond
+
 // Run evaluates until ctx ends. Then it cancels the running evaluations and saves the state.
 func (r *Ruler) Run(ctx context.Context) error {
 	r.sync(ctx, "initial")
@@ -77,6 +80,7 @@ func (r *Ruler) Run(ctx context.Context) error {
 	defer poll.Stop()
 	defer save.Stop()
 	compared := time.Now()
+	wake, rested := r.wake, (<-chan time.Time)(nil)
 	for {
 		select {
 		case <-ctx.Done():
@@ -86,9 +90,12 @@ func (r *Ruler) Run(ctx context.Context) error {
 			r.sync(ctx, "periodic")
 		case <-r.again:
 			r.sync(ctx, "periodic")
-		case why := <-r.wake:
-			r.sync(ctx, why)
+		case why := <-wake:
+			// A synchronisation goes through all groups, so the more there are, the more edits must share the next one.
+			wake, rested = nil, time.After(min(settled, time.Duration(r.sync(ctx, why)/10)*pausePerTenGroups))
 			r.searchOldCopies()
+		case <-rested:
+			wake = r.wake
 		case now := <-save.C:
 			r.eraseOldCopies(ctx)
 			if dirty := r.dirty.Swap(false); dirty || now.Sub(compared) >= statePeriod {
@@ -168,15 +175,16 @@ func (r *Ruler) load(ctx context.Context, id string) loaded {
 	return r.deps.Store.load(ctx, id, false)
 }
 
-// sync reads the store, and starts, stops and replaces runners accordingly.
-func (r *Ruler) sync(ctx context.Context, why string) {
+// sync reads the store, and starts, stops and replaces runners accordingly. It returns the number of groups.
+func (r *Ruler) sync(ctx context.Context, why string) int {
 	r.syncMu.Lock()
 	defer r.syncMu.Unlock()
 	r.metrics.syncs.WithLabelValues(why).Inc()
 	got := r.load(ctx, "")
 	if ctx.Err() != nil {
-		return
+		return 0
 	}
+	got.later = sync.OnceValue(func() loaded { return r.load(ctx, "") })
 	var held bool
 	r.again = nil
 	if r.files, held = r.files.settle(&got, time.Now()); held {
@@ -198,6 +206,7 @@ func (r *Ruler) sync(ctx context.Context, why string) {
 	r.startMissing(ctx, want, &got)
 	r.begun = true
 	r.synced.Store(new(sync.OnceValues(got.fingerprints)))
+	return got.count
 }
 
 // wanted returns the groups that this member must evaluate.
@@ -293,6 +302,7 @@ func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup, got 
 			run.started = old.started
 			run.record(ctx, run.eval.CopyState(old.eval, time.Now()))
 			old.resolveRemoved(got) // It has kept only the alerts of rules that the new version lacks.
+			run.sendDue()           // Each edit restarts the timer of publish.
 		} else {
 			if state == nil {
 				state = r.loadState(ctx)

@@ -107,11 +107,15 @@ func (run *runner) publish() {
 				return
 			}
 		}
-		run.sending.Lock()
-		if due := run.eval.Due(time.Now()); len(due) > 0 {
-			run.r.deps.Notify(run.key.tenant, due)
-		}
-		run.sending.Unlock()
+		run.sendDue()
+	}
+}
+
+func (run *runner) sendDue() {
+	run.sending.Lock()
+	defer run.sending.Unlock()
+	if due := run.eval.Due(time.Now()); len(due) > 0 {
+		run.r.deps.Notify(run.key.tenant, due)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
@@ -50,6 +51,9 @@ type storedGroup struct {
 type Store struct {
 	sources []*groupLoader
 	objects *groupLoader // nil: read only
+	// names is the last result of recentNames, which was listed at namesAt.
+	names   loaded
+	namesAt time.Time
 }
 
 // NewLocal returns a read-only store of the rule files in a directory, or of those that match a pattern. With single, all
@@ -92,6 +96,8 @@ type loaded struct {
 	errs   []error
 	// stray has the files that belong to no tenant; nil: none.
 	stray strayFilesError
+	// later reads the store once more, at its first call. Only a synchronisation sets it.
+	later func() loaded
 }
 
 // warnings returns the warnings of all groups, sorted.
@@ -157,6 +163,14 @@ func (s *Store) load(ctx context.Context, tenant string, onlyNames bool) loaded 
 		}
 	}
 	return out
+}
+
+// recentNames returns the names of all groups as they were a moment ago, so that many changes share one listing.
+func (s *Store) recentNames(ctx context.Context) loaded {
+	if time.Since(s.namesAt) >= settled || s.names.unread() != nil {
+		s.names, s.namesAt = s.load(ctx, "", true), time.Now()
+	}
+	return s.names
 }
 
 func (l *loaded) add(e storedGroup) {

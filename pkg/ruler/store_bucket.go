@@ -29,7 +29,6 @@ type groupLoader struct {
 	// single assigns all groups to the default tenant. onlyGroups ignores rule files.
 	single, onlyGroups bool
 	cache              map[string]cachedObject
-	now                func() time.Time
 }
 
 // cachedObject is the decoded content of an object with this size and modification time.
@@ -38,15 +37,18 @@ type cachedObject struct {
 	mod     time.Time
 	entries []storedGroup
 	errs    []error
+	// seen is when a listing first had this size and time, and isFinal is set if the object was read settled later.
+	seen    time.Time
+	isFinal bool
 }
 
-// settled is the minimum age of an object to be cached by its modification time. Of younger ones, two versions may have the
-// same time: buckets count seconds, and clocks differ.
-const settled = 10 * time.Second
+// settled is how long two versions of an object may get the same modification time: buckets count seconds. It is measured
+// from the first listing of that time, because the bucket's clock may differ from ours.
+const settled = 2 * time.Second
 
 func newSource(b objstore.Bucket, single bool) *groupLoader {
 	f, _ := b.(*directory)
-	return &groupLoader{bucket: b, directory: f, single: single, cache: map[string]cachedObject{}, now: time.Now}
+	return &groupLoader{bucket: b, directory: f, single: single, cache: map[string]cachedObject{}}
 }
 
 func (o *groupLoader) where() string {
@@ -177,6 +179,7 @@ func (o *groupLoader) load(ctx context.Context, id string, onlyNames bool) ([]st
 		last := o.cached(id)
 		return last, []error{loadError{error: err, unreadable: true, kept: len(last) > 0}}
 	}
+	listed := time.Now()
 	infos, errs := o.withoutStray(infos)
 	there := map[string]bool{}
 	for _, info := range infos {
@@ -194,7 +197,7 @@ func (o *groupLoader) load(ctx context.Context, id string, onlyNames bool) ([]st
 		})
 	}
 	for i, body := range o.fetch(ctx, infos) {
-		c := o.read(infos[i], body)
+		c := o.read(infos[i], body, listed)
 		errs = append(errs, c.errs...)
 		entries = append(entries, c.entries...)
 	}
@@ -249,12 +252,12 @@ func (o *groupLoader) holdsRules(key string) bool {
 // fresh returns the cached content of an object, and whether it is up to date.
 func (o *groupLoader) fresh(info objstore.ObjectInfo) (cachedObject, bool) {
 	c, ok := o.cache[info.Key]
-	return c, ok && c.size == info.Size && c.mod.Equal(info.ModTime) && o.now().Sub(info.ModTime) > settled
+	return c, ok && c.isFinal && c.size == info.Size && c.mod.Equal(info.ModTime)
 }
 
 // read decodes the body of an object that fetch has returned. If the object could not be read, it returns the groups of
 // its last version.
-func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject) cachedObject {
+func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject, listed time.Time) cachedObject {
 	old, fresh := o.fresh(info)
 	switch {
 	case fresh:
@@ -269,7 +272,10 @@ func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject) cachedObje
 			kept:       len(old.entries) > 0,
 		}}}
 	}
-	c := cachedObject{size: info.Size, mod: info.ModTime}
+	c := cachedObject{size: info.Size, mod: info.ModTime, seen: listed}
+	if !old.seen.IsZero() && old.size == c.size && old.mod.Equal(c.mod) {
+		c.seen, c.isFinal = old.seen, listed.Sub(old.seen) >= settled
+	}
 	rel := strings.TrimPrefix(info.Key, GroupsPrefix)
 	switch id, rest, nested := strings.Cut(rel, "/"); {
 	case o.isGroup(info.Key):
@@ -283,11 +289,7 @@ func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject) cachedObje
 		c.entries, c.errs = parseRules(o.fileName(info.Key), id, rest, b.bytes, old.entries)
 	}
 	c.errs = invalidRules(o.tenantOf(info.Key), c.errs...)
-	if o.now().Sub(info.ModTime) > settled {
-		o.cache[info.Key] = c
-	} else {
-		o.cache[info.Key] = cachedObject{entries: c.entries}
-	}
+	o.cache[info.Key] = c
 	return c
 }
 
@@ -330,10 +332,14 @@ func (o *groupLoader) get(ctx context.Context, id, namespace, group string) (rul
 
 func (o *groupLoader) set(ctx context.Context, id, namespace string, g *rules.Group) error {
 	object, err := encodeGroup(id, namespace, g)
-	if err != nil {
-		return err
+	key := groupKey(id, namespace, g.Name)
+	if err == nil {
+		err = o.bucket.Put(ctx, key, object)
 	}
-	return o.bucket.Put(ctx, groupKey(id, namespace, g.Name), object)
+	if err == nil {
+		o.cache[key] = cachedObject{entries: []storedGroup{{tenant: id, namespace: namespace, group: *g}}}
+	}
+	return err
 }
 
 func (o *groupLoader) delete(ctx context.Context, id, namespace, group string) error {

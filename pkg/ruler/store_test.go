@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -205,16 +204,6 @@ func TestBucket(t *testing.T) {
 	require.Len(t, errs, 2)
 	one := s.load(t.Context(), "a", false)
 	require.Len(t, one.groups, 1)
-
-	// An old object that did not change is not read again, a new one is.
-	now := time.Now().Add(time.Hour)
-	s.objects.now = func() time.Time { return now }
-	found(s)
-	require.NotEmpty(t, s.objects.cache[groupKey("a", "ns", "g")].size)
-	g.Rules[0].Record = "s"
-	put(groupKey("a", "ns", "g"), string(encoded(t, "a", "ns", &g)))
-	after := s.load(t.Context(), "a", false)
-	require.Equal(t, "s", after.groups["a"]["ns"][0].group.Rules[0].Record)
 }
 
 // countingBucket counts the objects that are read.

@@ -21,6 +21,8 @@ type Group struct {
 	Rules []Rule `yaml:"rules"`
 	// Labels are added to every rule. The labels of the rule have precedence.
 	Labels map[string]string `yaml:"labels,omitempty"`
+	// InFile is set in the listing of a writable store, for a group of a rule file.
+	InFile bool `yaml:"-"`
 
 	position position
 	warnings []error
@@ -137,6 +139,9 @@ func mapping(n *yaml.Node, known map[string]bool, what string) (map[string]posit
 		if !known[key.Value] && foreignKeys[key.Value] == "" && key.Tag != "!!merge" {
 			return nil, &Error{position: positionOf(key), Message: fmt.Sprintf("unknown key %q in a %s", key.Value, what)}
 		}
+		if _, ok := positions[key.Value]; ok { // The library would report each pair of equal keys.
+			return nil, &Error{position: positionOf(key), Message: fmt.Sprintf("mapping key %q already defined", key.Value)}
+		}
 		positions[key.Value] = positionOf(n.Content[i+1])
 	}
 	return positions, nil
@@ -144,6 +149,12 @@ func mapping(n *yaml.Node, known map[string]bool, what string) (map[string]posit
 
 // WarningComment begins each line with a warning before the YAML of a listing. Commands of other releases look for it.
 const WarningComment = "# Warning: "
+
+// FileComment returns the line after the YAML of a listing that marks a group with InFile. Commands of other releases
+// look for it.
+func FileComment(namespace, group string) string {
+	return fmt.Sprintf("# In a rule file: %+q %+q\n", namespace, group)
+}
 
 // Marshal writes a group, a list of groups or a map of namespaces as YAML.
 func Marshal(v any) ([]byte, error) { return yaml.Marshal(v) }

@@ -13,6 +13,20 @@ const MaxGroupSize = 10 << 20
 
 var errAliases = errors.New("the rule group is larger than 10 MiB when its aliases are expanded: split the group")
 
+// DecodingBytes estimates the memory for decoding a text, which may be invalid. Most of it is for the nodes of the
+// syntax tree, and each pair of nodes needs one of YAML's indicators.
+func DecodingBytes(text []byte) int64 {
+	const perByte, perIndicator = 4, 400
+	bytes := perByte * int64(len(text))
+	for i, c := range text {
+		isAlone := i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~'
+		if c == ',' || c == ':' || c == '[' || c == '{' || (c == '-' || c == '?') && isAlone {
+			bytes += perIndicator
+		}
+	}
+	return bytes
+}
+
 // expandedSize returns about the bytes of a node if its aliases were written out, but no more than MaxGroupSize + 1.
 // anchors receives the sizes of the nodes that aliases may name.
 func expandedSize(n *yaml.Node, anchors map[*yaml.Node]int) int {
