@@ -21,7 +21,7 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name: "rules", Summary: "check and test rule files, manage the rules of a running store",
-		Sub: append([]*cli.Command{checkCommand(), testCommand(), auditCommand()}, remoteCommands()...),
+		Sub: append([]*cli.Command{checkCommand(), testCommand(), auditCommand(), syncCommand()}, remoteCommands()...),
 	}
 }
 
@@ -38,7 +38,8 @@ func checkCommand() *cli.Command {
 	var asJSON bool
 	return &cli.Command{
 		Name: "check", Args: "FILE...", Summary: "validate rule files",
-		Help: "Checks the given files. In a directory, it checks every file that the store would read.\n" +
+		Help: "Checks the given files. In a directory, it checks every file that the store would read,\n" +
+			"except those of `rules test`.\n" +
 			"Each error is reported with its group, rule, line and column. For a Grafana alerting file,\n" +
 			"a ConfigMap or a PrometheusRule, it explains how to use the rules. It warns if an alert tests\n" +
 			"for > 0, but its `for` is so long that a single matching line may not fire it, and if no\n" +
@@ -91,7 +92,7 @@ func ruleFiles(args []string) ([]string, error) {
 			case hidden || d.IsDir():
 				return nil
 			}
-			if path == arg || rules.IsFile(path, textenc.Head) {
+			if path == arg || rules.IsFile(path, textenc.Head) && !isTestFile(path) {
 				files = append(files, path)
 			}
 			return nil
@@ -104,6 +105,17 @@ func ruleFiles(args []string) ([]string, error) {
 		return nil, fmt.Errorf("no rule files in %s", strings.Join(args, ", "))
 	}
 	return files, nil
+}
+
+// isTestFile reports whether a file is for the command test. A file that cannot be read is not, so it is reported.
+func isTestFile(path string) bool {
+	text, err := os.ReadFile(filepath.Clean(path))
+	var keys map[string]any
+	if err != nil || rules.Decode(text, &keys) != nil {
+		return false
+	}
+	_, hasGroups := keys["groups"]
+	return !hasGroups && (keys["tests"] != nil || keys["rule_files"] != nil)
 }
 
 // warnings returns what is valid in some groups, but may not do what was meant.

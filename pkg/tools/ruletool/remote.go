@@ -2,6 +2,7 @@ package ruletool
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -21,6 +22,8 @@ import (
 type remoteFlags struct {
 	flags client.Flags
 	json  bool
+	// opened is kept, so that all requests of a command share a connection.
+	opened *client.Client
 }
 
 // register adds the flags of every client, and the former names of -addr and -org-id.
@@ -31,12 +34,13 @@ func (s *remoteFlags) register(set *flag.FlagSet) {
 	set.BoolVar(&s.json, "json", false, "write JSON")
 }
 
-func (s *remoteFlags) client(to *cli.IO) (*client.Client, error) {
-	c, err := s.flags.Client(to, false)
-	if err != nil {
-		return nil, cli.Usagef("%w", err)
+func (s *remoteFlags) client(to *cli.IO) (_ *client.Client, err error) {
+	if s.opened == nil {
+		if s.opened, err = s.flags.Client(to, false); err != nil {
+			return nil, cli.Usagef("%w", err)
+		}
 	}
-	return c, nil
+	return s.opened, nil
 }
 
 // request sends a request and returns the answer's body.
@@ -109,30 +113,7 @@ func remoteCommands() []*cli.Command {
 			Help: "A file contains a list of groups, or a single group. Groups of the same name are replaced,\n" +
 				"and others are unchanged. Nothing is stored if a file is invalid.\n\n" + remoteHelp,
 			Flags: s.register,
-			Run: func(ctx context.Context, io *cli.IO, args []string) error {
-				var groups []rules.Group
-				for _, file := range args[1:] {
-					g, err := groupsOf(file)
-					if err != nil {
-						return fmt.Errorf("%s: %w", file, err)
-					}
-					groups = append(groups, g...)
-				}
-				for _, g := range groups {
-					text, err := rules.Marshal(g)
-					if err != nil {
-						return err
-					}
-					if _, err := s.request(ctx, io, http.MethodPost, text, args[0]); err != nil {
-						return fmt.Errorf("group %s: %w", g.Name, err)
-					}
-					for _, w := range warnings(g) {
-						io.Notef("warning: %v", w)
-					}
-					io.Notef("stored %s/%s", args[0], g.Name)
-				}
-				return nil
-			},
+			Run:   s.set,
 		},
 		{
 			Name: "delete", Args: "NAMESPACE [GROUP]", Summary: "remove a rule group, or a whole namespace, from a running store", Help: remoteHelp, Flags: s.register,
@@ -146,6 +127,36 @@ func remoteCommands() []*cli.Command {
 		},
 		searchesCommand(),
 	}
+}
+
+func (s *remoteFlags) set(ctx context.Context, io *cli.IO, args []string) error {
+	var changes []*Change
+	for _, file := range args[1:] {
+		groups, err := groupsOf(file)
+		if err == nil && len(groups) == 0 {
+			err = errors.New("no rule groups")
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		for _, g := range groups {
+			changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Group == g.Name })
+			changes = append(changes, &Change{groupID: groupID{args[0], g.Name}, to: &g})
+		}
+	}
+	if len(changes) > 1 {
+		// The stored groups only decide the order, so a user who may not list them can still store others.
+		stored, _, _ := s.storedGroups(ctx, io, args[0])
+		for _, c := range changes {
+			c.from = stored[c.groupID]
+		}
+	}
+	for _, c := range gainersFirst(changes) {
+		if err := s.apply(ctx, io, c); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // groupsOf reads a file of groups, or of one group alone.
@@ -164,9 +175,5 @@ func groupsOf(file string) ([]rules.Group, error) {
 	if len(errs) > 0 {
 		return nil, errs[0]
 	}
-	groups := rules.Groups(files)
-	if len(groups) == 0 {
-		return nil, fmt.Errorf("no rule groups")
-	}
-	return groups, nil
+	return rules.Groups(files), nil
 }
