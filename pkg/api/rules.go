@@ -89,10 +89,15 @@ func (a *API) getRuleGroup(w http.ResponseWriter, r *http.Request, id string) er
 }
 
 // takeDecoding takes the memory for decoding a rule group. An ordinary group needs none, so that it can be saved while
-// queries hold the budget.
+// queries hold the budget. The estimate is that of the worst text: for the largest group that the quota admits, it is
+// almost three times what a request may take. Such a request takes all it may, and only a larger one is refused.
 func takeDecoding(r *http.Request, text []byte) error {
-	const free = 1 << 20
-	return membudget.Of(r.Context()).Take(max(0, rules.DecodingBytes(text)-free))
+	const free, overestimate = 1 << 20, 3
+	memory, bytes := membudget.Of(r.Context()), rules.DecodingBytes(text)-free
+	if bytes/overestimate <= memory.Limit() {
+		bytes = min(bytes, memory.Limit()-memory.Held())
+	}
+	return memory.Take(bytes)
 }
 
 // readGroup returns the body of a request that changes a rule group, and takes the memory for decoding it.

@@ -26,8 +26,9 @@ func TestParsingOfARuleGroupCountsAsMemory(t *testing.T) {
 		require.Len(t, got, len(body))
 		return http.StatusOK
 	}
-	text, numbers := strings.Repeat("word ", 200_000), strings.Repeat("1,", 100_000)
+	text, numbers := strings.Repeat("word ", 200_000), strings.Repeat("1,", 200_000)
 	require.Equal(t, http.StatusOK, read(text))
+	require.Equal(t, http.StatusOK, read(numbers[:len(numbers)/2]))
 	require.Equal(t, http.StatusRequestEntityTooLarge, read(numbers))
 
 	other := budget.Open()

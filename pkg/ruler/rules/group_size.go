@@ -27,20 +27,22 @@ func DecodingBytes(text []byte) int64 {
 	return bytes
 }
 
-// expandedSize returns about the bytes of a node if its aliases were written out, but no more than MaxGroupSize + 1.
-// anchors receives the sizes of the nodes that aliases may name.
-func expandedSize(n *yaml.Node, anchors map[*yaml.Node]int) int {
+// expandedSize returns about the bytes of a node if its aliases were written out, but no more than MaxGroupSize + 1, and
+// the number of its own nodes. anchors receives the sizes of the nodes that aliases may name.
+func expandedSize(n *yaml.Node, anchors map[*yaml.Node]int) (size, nodes int) {
 	if n.Alias != nil {
-		return anchors[n.Alias]
+		return anchors[n.Alias], 1
 	}
-	size := 1 + len(n.Value)
+	size, nodes = 1+len(n.Value), 1
 	for _, child := range n.Content {
-		size = min(size+expandedSize(child, anchors), MaxGroupSize+1)
+		childSize, childNodes := expandedSize(child, anchors)
+		size, nodes = min(size+childSize, MaxGroupSize+1), nodes+childNodes
 	}
 	if n.Anchor != "" {
-		anchors[n] = size
+		const perNode = 16 // DecodingBytes does not see what aliases repeat, and even an empty node takes memory.
+		anchors[n] = size + perNode*nodes
 	}
-	return size
+	return size, nodes
 }
 
 // CheckRegexps returns an error if the regular expressions of all rules together are larger than a query's may be. The

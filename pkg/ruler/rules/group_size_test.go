@@ -36,3 +36,9 @@ func TestRepeatedKeyIsReportedOnce(t *testing.T) {
 	_, err := DecodeGroup([]byte(strings.Repeat("name: g\nrules: []\n", 100)))
 	require.EqualError(t, err, `mapping key "name" already defined (line 3, column 1)`)
 }
+
+func TestAliasesOfManySmallNodesAreBounded(t *testing.T) {
+	rule := "&r {alert: a, expr: b, labels: {a, b, c, d, e, f, g, h, i, j, k, l, m}}"
+	_, err := DecodeGroup([]byte("{name: g, rules: [" + rule + strings.Repeat(", *r", 20_000) + "]}"))
+	require.ErrorIs(t, err, errAliases)
+}

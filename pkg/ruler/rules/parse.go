@@ -63,7 +63,7 @@ func DecodeGroup(text []byte) (Group, error) {
 	if err := yaml.Unmarshal(text, &n); err != nil {
 		return g, err
 	}
-	if expandedSize(&n, map[*yaml.Node]int{}) > MaxGroupSize {
+	if size, _ := expandedSize(&n, map[*yaml.Node]int{}); size > MaxGroupSize {
 		return g, errAliases
 	}
 	err := n.Decode(&g)
