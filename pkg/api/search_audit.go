@@ -52,7 +52,11 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 
 // auditedRule returns the rule with an expression. The parameter group has its other settings.
 func (a *API) auditedRule(r *http.Request, expr string) (search.AuditedRule, error) {
-	group, err := rules.DecodeGroup([]byte(cmp.Or(r.Form.Get("group"), "rules: [{}]")))
+	text := []byte(cmp.Or(r.Form.Get("group"), "rules: [{}]"))
+	if err := takeDecoding(r, text); err != nil {
+		return search.AuditedRule{}, err
+	}
+	group, err := rules.DecodeGroup(text)
 	if err != nil {
 		return search.AuditedRule{}, badRequest("invalid parameter group: %v", err)
 	}
