@@ -113,7 +113,8 @@ func (run *runner) resolveRemoved(got *loaded) {
 	if len(resolutions()) > 0 {
 		// A reading is not atomic: it may have this group without a rule, and yet miss the earlier edit that moved it.
 		later := got.later()
-		if ended := resolutions(append(got.sorted(run.key.tenant), later.sorted(run.key.tenant)...)...); len(ended) > 0 {
+		stored := append(got.sorted(run.key.tenant), later.sorted(run.key.tenant)...)
+		if ended := resolutions(stored...); len(ended) > 0 {
 			run.r.deps.Notify(run.key.tenant, ended)
 		}
 	}

@@ -34,8 +34,8 @@
 //
 // # Edits
 //
-// Each edit requests a synchronisation on all members. With many groups, these requests wait up to two seconds after the
-// last one, so a deployment costs few. An object is read when a listing first shows its size and time, and once more
+// Each edit requests a synchronisation on all members. With many groups, these requests wait up to two seconds after
+// the last one, so a deployment costs few. An object is read when a listing first shows its size and time, and once more
 // when no other version can get that time (store_bucket.go).
 //
 // # Delivery

@@ -42,8 +42,8 @@ type cachedObject struct {
 	isFinal bool
 }
 
-// settled is how long two versions of an object may get the same modification time: buckets count seconds. It is measured
-// from the first listing of that time, because the bucket's clock may differ from ours.
+// settled is how long two versions of an object may get the same modification time: buckets count seconds. It is
+// measured from the first listing of that time, because the bucket's clock may differ from ours.
 const settled = 2 * time.Second
 
 func newSource(b objstore.Bucket, single bool) *groupLoader {

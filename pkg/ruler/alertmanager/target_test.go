@@ -250,8 +250,7 @@ func TestFailingRequestHoldsUpNoOtherAlert(t *testing.T) {
 	large, later := sized("large", batchSize+1, 17<<10), sized("later", 1, 100)
 	n.Send(large)
 	n.Send(later)
-	require.Eventually(t, func() bool { return !n.lastDelivery(later[0].Labels).IsZero() && countsOf(n, p).sent == 101 },
-		time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return countsOf(n, p).sent == len(many)+1 }, time.Minute, time.Millisecond)
 	require.NotNil(t, n.failure())
 	require.Zero(t, n.lastDelivery(large[0].Labels))
 

@@ -140,7 +140,8 @@ func mapping(n *yaml.Node, known map[string]bool, what string) (map[string]posit
 			return nil, &Error{position: positionOf(key), Message: fmt.Sprintf("unknown key %q in a %s", key.Value, what)}
 		}
 		if _, ok := positions[key.Value]; ok { // The library would report each pair of equal keys.
-			return nil, &Error{position: positionOf(key), Message: fmt.Sprintf("mapping key %q already defined", key.Value)}
+			message := fmt.Sprintf("mapping key %q already defined", key.Value)
+			return nil, &Error{position: positionOf(key), Message: message}
 		}
 		positions[key.Value] = positionOf(n.Content[i+1])
 	}

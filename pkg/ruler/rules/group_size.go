@@ -27,8 +27,8 @@ func DecodingBytes(text []byte) int64 {
 	return bytes
 }
 
-// expandedSize returns about the bytes of a node if its aliases were written out, but no more than MaxGroupSize + 1, and
-// the number of its own nodes. anchors receives the sizes of the nodes that aliases may name.
+// expandedSize returns about the bytes of a node if its aliases were written out, but no more than MaxGroupSize + 1,
+// and the number of its own nodes. anchors receives the sizes of the nodes that aliases may name.
 func expandedSize(n *yaml.Node, anchors map[*yaml.Node]int) (size, nodes int) {
 	if n.Alias != nil {
 		return anchors[n.Alias], 1

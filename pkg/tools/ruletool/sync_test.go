@@ -59,7 +59,8 @@ func newRulesAPI(t *testing.T, namespaces map[string]string) *rulesAPI {
 			return
 		}
 		a.writes = append(a.writes, r.Method+" "+namespace+"/"+g.Name)
-		a.groups[namespace] = slices.DeleteFunc(a.groups[namespace], func(o rules.Group) bool { return o.Name == g.Name })
+		isReplaced := func(old rules.Group) bool { return old.Name == g.Name }
+		a.groups[namespace] = slices.DeleteFunc(a.groups[namespace], isReplaced)
 		if r.Method == http.MethodPost {
 			a.groups[namespace] = append(a.groups[namespace], g)
 		}
