@@ -179,7 +179,10 @@ func (b *Buckets) State() (*State, error) {
 		}},
 		{&s.Retention, at.index, home.Config{Name: schedule.Name, Noun: "retention", Items: schedule}},
 		{&s.SavedQueries, at.index, home.Config{Name: saved.Name, Noun: "saved queries", Items: saved}},
-		{&s.Rules, at.rules, home.Config{Name: rules.Name, Noun: "rules", Items: rules}},
+		{&s.Rules, at.rules, home.Config{
+			Name: rules.Name, Noun: "rules", Items: rules,
+			MarkerFile: filepath.Join(b.cfg.Common.PathPrefix, "rules.marker"), Watches: ruler.HoldsRules,
+		}},
 		{&s.Alerts, at.alerts, home.Config{Name: alerts.Name, Noun: "alerts", Items: alerts, Transient: true}},
 	} {
 		if len(kind.places) == 0 {

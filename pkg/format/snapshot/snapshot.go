@@ -41,6 +41,8 @@ type Snapshot struct {
 	DeletesEnabled bool `json:"deletes_enabled"`
 	// State has the items of each kind of state, by kind and key.
 	State map[string]map[string]Item `json:"state"`
+	// RulesMarked is set if the home of the rules had its marker object.
+	RulesMarked bool `json:"rules_marked,omitempty"`
 	// Receipts are the receipts of the members' uploads, by the name of their bucket. Days has that name for each day.
 	Receipts json.RawMessage  `json:"receipts,omitempty"`
 	Days     map[int64]string `json:"days,omitempty"`
@@ -51,10 +53,13 @@ type Snapshot struct {
 	Lost     []LostDay `json:"lost,omitempty"`
 }
 
+// RulesDay is the LostDay.Day of lost rule groups.
+const RulesDay = "rules"
+
 // LostDay is a tenant's day of which the store has lost lines.
 type LostDay struct {
 	Tenant string `json:"tenant"`
-	// Day is a date in UTC, such as 2026-01-10.
+	// Day is a date in UTC, such as 2026-01-10, or RulesDay.
 	Day string `json:"day"`
 	// Snapshot is the last snapshot that has the lines.
 	Snapshot string `json:"snapshot"`

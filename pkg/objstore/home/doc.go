@@ -27,6 +27,7 @@
 // If the old store is a directory, each member may have had its own. The others then add their items (directories.go).
 //
 // Before a client is told that an item is deleted or absent, its owner asks whether that will hold (removal.go).
+// Rules that vanish together with a marker object are reported as lost (emptied.go).
 //
 // Lock order: acting, deciding. Both serialize I/O.
 package home

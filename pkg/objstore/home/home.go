@@ -1,6 +1,7 @@
 package home
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,9 @@ type Config struct {
 	// Transient is set for state that its writers soon replace anyway. A move may miss a write of such state, and
 	// it is never unsettled.
 	Transient bool
+	// MarkerFile is set for the rules, whose loss is reported. Watches selects their keys (emptied.go).
+	MarkerFile string
+	Watches    func(key string) bool
 
 	// Stores are the stores that the configuration names. The first one is the configured home.
 	Stores []Store
@@ -90,6 +94,8 @@ type Home struct {
 	deciding iolock.Mutex
 	// remainderAdded is set once the items of this member's directory are in the home.
 	remainderAdded atomic.Bool
+	// lastSeen is the text that the last listing had for the marker file, or seenLoss.
+	lastSeen atomic.Value
 
 	acting iolock.Mutex
 	// settled is the position in which nothing was left to do, and introduced is set once the peers have been asked.
@@ -260,12 +266,23 @@ func (h *Home) Create(ctx context.Context, key string, body []byte) error {
 
 // Delete implements objstore.Bucket.
 func (h *Home) Delete(ctx context.Context, key string) error {
+	if h.isWatched() {
+		if err := h.prepareRemoval(ctx); err != nil {
+			return err
+		}
+	}
 	return h.write(ctx, func(b objstore.Bucket) error { return b.Delete(ctx, key) })
 }
 
 // Get implements objstore.Bucket.
 func (h *Home) Get(ctx context.Context, key string) ([]byte, error) {
-	return read(ctx, h, func(b objstore.Bucket) ([]byte, error) { return b.Get(ctx, key) })
+	body, err := read(ctx, h, func(b objstore.Bucket) ([]byte, error) { return b.Get(ctx, key) })
+	if h.isWatched() && errors.Is(err, objstore.ErrNotFound) {
+		if lost, err := h.lostKeys(ctx, func(k string) bool { return k == key }); len(lost) > 0 || err != nil {
+			return nil, cmp.Or(err, errEmptied)
+		}
+	}
+	return body, err
 }
 
 // GetRange implements objstore.Bucket.
@@ -282,8 +299,14 @@ func (h *Home) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error
 func (h *Home) List(
 	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
 ) error {
-	_, err := read(ctx, h, func(b objstore.Bucket) (any, error) { return nil, b.List(ctx, prefix, fn, opts...) })
-	return err
+	list := func(fn visitor) error {
+		_, err := read(ctx, h, func(b objstore.Bucket) (any, error) { return nil, b.List(ctx, prefix, fn, opts...) })
+		return err
+	}
+	if h.isWatched() {
+		return h.listWithLost(ctx, prefix, list, fn)
+	}
+	return list(fn)
 }
 
 // ListDirs implements objstore.Bucket.

@@ -93,6 +93,10 @@ func (r *backupResult) describeRotation(out *text) {
 }
 
 func (r *backupResult) adviceOnLoss() string {
+	if slices.ContainsFunc(r.Lost, func(lost snapshot.LostDay) bool { return lost.Day == snapshot.RulesDay }) {
+		return "the store has lost rules, as if their bucket was emptied. The last snapshot with all that is listed " +
+			"as lost stays until you restore it, or accept the loss with -accept-loss"
+	}
 	return fmt.Sprintf("the store has lost lines of %s, and no retention or delete request explains it. One possible "+
 		"cause is that the retention period was raised after they had expired. The last snapshot with these lines "+
 		"stays until you restore them, or accept the loss with -accept-loss",

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/snapshot"
+	"logstore/pkg/ruler"
 	"logstore/pkg/store/fsck"
 )
 
@@ -29,8 +31,8 @@ import (
 // maxShrinking bounds the factor by which step 1 lets a chunk shrink. Any other chunk is compared by its lines.
 const maxShrinking = 4
 
-// findLostDays compares the earlier snapshots with the chunks that are marked as current.
-func (r *run) findLostDays(ctx context.Context) (lost []snapshot.LostDay, err error) {
+// findLostDays compares the earlier snapshots with the chunks that are marked as current, and with the rules of now.
+func (r *run) findLostDays(ctx context.Context, now *snapshot.Snapshot) (lost []snapshot.LostDay, err error) {
 	excuses := &excuses{run: r}
 	// lostBefore has the days that earlier runs have found. comparesAll ends at the newest snapshot of such a run.
 	lostBefore, comparesAll := map[snapshot.LostDay]bool{}, true
@@ -56,6 +58,13 @@ func (r *run) findLostDays(ctx context.Context) (lost []snapshot.LostDay, err er
 			return nil, err
 		}
 		lost = append(lost, found...)
+		// Rules are removed on purpose as long as the marker of their home stays.
+		isEmptied := comparesAll && snap.RulesMarked && !now.RulesMarked
+		for _, day := range missingRules(name, snap, now) {
+			if isEmptied || lostBefore[day] {
+				lost = append(lost, day)
+			}
+		}
 		if comparesAll {
 			for _, day := range snap.Lost {
 				day.Pending = false
@@ -68,6 +77,18 @@ func (r *run) findLostDays(ctx context.Context) (lost []snapshot.LostDay, err er
 		return cmp.Or(cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Day, b.Day))
 	})
 	return lost, nil
+}
+
+// missingRules names the tenants that have rule groups only in an earlier snapshot.
+func missingRules(name string, earlier, now *snapshot.Snapshot) (missing []snapshot.LostDay) {
+	for key := range earlier.State[fsck.RulesKind] {
+		tenant, _, _ := strings.Cut(strings.TrimPrefix(key, ruler.GroupsPrefix), "/")
+		day := snapshot.LostDay{Tenant: tenant, Day: snapshot.RulesDay, Snapshot: name}
+		if _, isThere := now.State[fsck.RulesKind][key]; !isThere && !slices.Contains(missing, day) {
+			missing = append(missing, day)
+		}
+	}
+	return missing
 }
 
 // comparison compares the chunks of one earlier snapshot with the current ones.

@@ -25,11 +25,11 @@ func (r *run) free(ctx context.Context) error {
 	r.chunks.clear(current | needed)
 	var lost []snapshot.LostDay
 	if len(r.snapshots) > r.Keep {
-		if _, err := r.To.read(ctx, r.snapshots[len(r.snapshots)-1], r.chunks.marker(current)); err != nil {
+		newest, err := r.To.read(ctx, r.snapshots[len(r.snapshots)-1], r.chunks.marker(current))
+		if err != nil {
 			return err
 		}
-		var err error
-		if lost, err = r.findLostDays(ctx); err != nil {
+		if lost, err = r.findLostDays(ctx, newest); err != nil {
 			return err
 		}
 	}

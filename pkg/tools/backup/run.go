@@ -211,7 +211,7 @@ func (r *run) writeSnapshot(ctx context.Context) error {
 			r.result.count(e.Chunk)
 		}
 	}
-	if r.snap.Lost, err = r.findLostDays(ctx); err != nil {
+	if r.snap.Lost, err = r.findLostDays(ctx, &r.snap); err != nil {
 		return fmt.Errorf("cannot compare the store with the earlier snapshots: %w", err)
 	}
 	r.snap.Lost = r.giveUpIfAccepted(r.snap.Lost)
@@ -253,6 +253,9 @@ func (r *run) readState(ctx context.Context) error {
 	r.snap.State = map[string]map[string]snapshot.Item{}
 	for _, h := range r.From.Homes {
 		items, err := h.Items(ctx)
+		if err == nil && h.Kind() == fsck.RulesKind {
+			r.snap.RulesMarked, err = h.IsMarked(ctx)
+		}
 		if err != nil {
 			return fmt.Errorf("cannot read the state of the store (delete requests, rules, saved queries): %w", err)
 		}
