@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"logstore/internal/atomicfile"
 	"logstore/pkg/objstore"
@@ -88,7 +89,7 @@ func (h *Home) listWithLost(ctx context.Context, prefix string, list func(visito
 		return strings.HasPrefix(key, prefix) && !isListed
 	})
 	for _, key := range lost {
-		err = cmp.Or(err, fn(objstore.ObjectInfo{Key: key}))
+		err = cmp.Or(err, fn(objstore.ObjectInfo{Key: key, ModTime: time.Now()})) // No cached version is that new.
 	}
 	switch {
 	case len(lost) > 0 && h.lastSeen.Swap(seenLoss) != seenLoss:
