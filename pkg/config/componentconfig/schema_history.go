@@ -99,14 +99,15 @@ func parseSchemaHistory(text []byte) (*schemaHistory, error) {
 
 // follows reports whether logs that were written with the layout before can be read with this one, too. A table may have
 // files of both stores. But later schemas do not read rows of v9, and a TSDB does not have the keys of its chunks: they
-// depend on the schema.
-func (l *layout) follows(before *layout) bool {
+// depend on the schema. In a cluster, the peers that have not restarted yet must also find the new chunks.
+func (l *layout) follows(before *layout, clustered bool) bool {
 	now, then := schema.Version(l.Schema), schema.Version(before.Schema)
 	readable := now.Sharded() == then.Sharded()
+	hasSameKeys := now.Layout() == then.Layout()
 	if before.Store == schema.StoreTSDB {
-		readable = now.Layout() == then.Layout()
+		readable = hasSameKeys
 	}
-	return readable && l.Kind == before.Kind && l.Prefix == before.Prefix
+	return readable && (hasSameKeys || !clustered) && l.Kind == before.Kind && l.Prefix == before.Prefix
 }
 
 // checkSchemaHistory returns an error if the periods no longer match days with logs. A new period may begin today if it can
@@ -123,7 +124,7 @@ func (s *Settings) checkSchemaHistory(now time.Time) error {
 		if then == nil || k.isEmpty(d) {
 			continue
 		}
-		if is != nil && is.From.Equal(today) && is.follows(then) {
+		if is != nil && is.From.Equal(today) && is.follows(then, s.Clustered) {
 			continue
 		}
 		if is == nil || then.String() != is.String() {

@@ -1,6 +1,7 @@
 package componentconfig
 
 import (
+	"fmt"
 	"log/slog"
 	"os"
 	"strings"
@@ -53,6 +54,30 @@ func TestKept(t *testing.T) {
 	require.NoError(t, os.Remove(dir+"/schema.json"))
 	_, err = Check(with(old).cfg, host)
 	require.NoError(t, err)
+}
+
+// Peers that still have the old periods would look for today's new chunks under the old keys.
+func TestClusterKeepsTheKeysOfToday(t *testing.T) {
+	const period = "{from: %s, store: %s, object_store: filesystem, schema: %s, index: {prefix: index_, period: 24h}}"
+	now := time.Date(2026, 3, 10, 12, 0, 0, 0, time.UTC)
+	dir := t.TempDir()
+	check := func(from, version string) (*Settings, error) {
+		s := of(t, "common: {path_prefix: "+dir+", ring: {kvstore: {store: memberlist}}}\nschema_config: {configs: ["+
+			fmt.Sprintf(period+", "+period, "2024-01-01", "boltdb-shipper", "v11", from, "tsdb", version)+"]}")
+		return s, s.checkSchemaHistory(now)
+	}
+	changed, err := check("2026-03-10", "v13")
+	require.NoError(t, err, "a member without the file starts")
+	tomorrow, _ := check("2026-03-11", "v13")
+	require.NoError(t, tomorrow.SaveSchemaHistory(now, time.Time{}, slog.New(slog.DiscardHandler)))
+
+	require.NoError(t, tomorrow.checkSchemaHistory(now))
+	require.ErrorContains(t, changed.checkSchemaHistory(now), "begin tomorrow (from: 2026-03-11)")
+	_, err = check("2026-03-10", "v11")
+	require.NoError(t, err, "the keys stay the same")
+
+	require.NoError(t, changed.SaveSchemaHistory(now, time.Time{}, slog.New(slog.DiscardHandler)))
+	require.NoError(t, changed.checkSchemaHistory(now), "a member that has the period restarts")
 }
 
 // The first format of the file stays readable, and is still written.
