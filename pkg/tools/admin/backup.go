@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
@@ -37,11 +38,13 @@ oldest snapshots are then removed, with the chunks that only they need. Deleted 
 snapshot with them is removed. Only one backup runs to a destination at a time.
 
 If the store has lost any lines of a tenant's day, and no retention or delete request explains it, the last snapshot
-with that day is also kept. Each run reports the day until you restore it or pass -accept-loss.
+with that day is also kept. So is the last one with rules whose bucket was emptied. Each run reports the loss until you
+restore what is lost, or pass -accept-loss.
 
-The exit code is 3 if the snapshot is complete, but a day is lost, a chunk of the store cannot be read, a member could
-not be flushed, or old snapshots could not be removed. -list shows the snapshots. -verify reads all their chunks back,
-and the next backup replaces the damaged ones. Neither writes a snapshot or needs the store's configuration.
+The exit code is 3 if the snapshot is written, but days or rules are lost, a chunk cannot be read, a member could not
+be flushed, a stopped store has unflushed or unindexed lines, a period's directory is empty, or old snapshots could not
+be removed. -list shows the snapshots. -verify reads all their chunks back, and the next backup replaces the damaged
+ones. Neither writes a snapshot or needs the store's configuration.
 
   logstore backup -config.file=loki.yaml -addr=http://localhost:3100 /var/backups/logstore
   logstore backup -config.file=loki.yaml -to.config.file=backup.yaml -keep=30
@@ -55,6 +58,8 @@ type backupCommand struct {
 	toFile       string
 	cfg          backup.Config
 	list, verify bool
+	// isStopped is set if the store is known to have ended with all lines flushed.
+	isStopped bool
 }
 
 // Backup returns the command `backup`.
@@ -83,8 +88,7 @@ func (c *backupCommand) register(set *flag.FlagSet) {
 	set.IntVar(&c.parallel, "parallel", 16, "maximum number of chunks copied in parallel")
 	set.BoolVar(&c.cfg.Existing, "existing", false, "fail if the destination has no backup yet")
 	set.BoolVar(&c.cfg.AcceptLoss, "accept-loss", false,
-		"stop reporting days on which the store has lost lines, and let -keep remove the snapshots that still "+
-			"contain those lines")
+		"stop reporting lost days and rules, and let -keep remove the snapshots that still contain them")
 	set.BoolVar(&c.list, "list", false, "only list the snapshots")
 	set.BoolVar(&c.verify, "verify", false, "only check the snapshots and all their chunks")
 }
@@ -122,13 +126,27 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 		}
 		c.cfg.Flushed = len(failures) == 0
 	}
-	c.cfg.StoreRuns = !from.runsSince().IsZero()
+	lock := from.walLock()
+	c.cfg.StoreRuns = !lock.runsSince.IsZero()
+	if !c.cfg.Flushed && !lock.isHeld {
+		// A Loki that runs writes a checkpoint every few minutes.
+		wal, lokiWrote := from.unflushedWAL(ctx)
+		if wal != "" && (lock.isFree || !lokiWrote.IsZero()) && time.Since(lokiWrote) > fsck.UploadGrace {
+			failures = append(failures, wal)
+		}
+		mayHavePeers := from.cfg.Ingester.Lifecycler.Ring.KVStore.Store == config.RingMemberlist
+		c.isStopped = wal == "" && lock.isFree && !mayHavePeers
+	}
 	result, err := c.backUp(ctx, o, from, place)
 	result.Failures = append(failures, result.Failures...)
 	if err == nil {
 		// The table manager removes the oldest days first, and logstore ignores its period.
 		firstKept := min(from.firstKeptDay(), fsck.Date(result.FirstDay))
 		result.Expired, result.LeftBehind = leftBehind(result.LeftBehind).splitAt(firstKept)
+		if c.isStopped && len(result.LeftBehind) > 0 {
+			result.Failures = append(result.Failures, "the snapshot lacks "+leftBehind(result.LeftBehind).String())
+		}
+		result.isComplete = (c.cfg.Flushed || c.isStopped) && len(result.LeftBehind)+len(result.Unmounted) == 0
 		result.LeftOut = c.leftOut(ctx, from, result.LeftBehind)
 		return result.write(o, c.json)
 	}
@@ -176,8 +194,12 @@ func (c *backupCommand) backUp(
 	place.noteArchiveClass(o)
 	deps.Room = place.roomOnDiskOf(from)
 	c.cfg.Parallel, c.cfg.Retention = c.parallel, configuredRetention(from.cfg)
+	if result.Unmounted, err = from.unmounted(ctx, deps.From); err != nil {
+		return result, err
+	}
 	r, err := backup.Run(ctx, c.cfg, deps)
-	return backupResult{Result: *r}, err
+	result.Result = *r
+	return result, err
 }
 
 // configuredRetention returns the retention of a configuration. This machine may lack the runtime file, whose overrides
@@ -199,8 +221,9 @@ func (c *backupCommand) leftOut(ctx context.Context, from *opened, unindexed lef
 	} else if len(files) > 0 {
 		left = append(left, fmt.Sprintf("%s, such as %s", plural(int64(len(files)), "rule file"), files[0]))
 	}
-	if !c.cfg.Flushed {
-		left = append(left, "unflushed lines (-addr flushes all members first)")
+	if !c.cfg.Flushed && !c.isStopped {
+		left = append(left, "unflushed lines. The newest lines are left for the next backup (-addr flushes all "+
+			"members first)")
 	}
 	switch chunks, tooNew := unindexed.count(); {
 	case chunks > tooNew:

@@ -51,12 +51,21 @@ type backupResult struct {
 	LeftOut []string `json:"left_out"`
 	// Expired has the unindexed chunks of the days whose index Loki's table manager removes.
 	Expired leftBehind `json:"expired,omitempty"`
+	// Unmounted describes the periods whose directories are empty.
+	Unmounted []string `json:"unmounted,omitempty"`
+
+	// isComplete is set if the store is known to have no other lines.
+	isComplete bool
 }
 
 func (r *backupResult) write(o *cli.IO, asJSON bool) error {
 	err := o.Result(asJSON, r, func(o *cli.IO) error {
 		var out text
-		out.snapshot(&r.Summary, "is complete")
+		outcome := "is written"
+		if r.isComplete {
+			outcome = "is complete"
+		}
+		out.snapshot(&r.Summary, outcome)
 		fmt.Fprintf(&out, "%s copied (%s)\n", plural(r.Copied, "chunk"), bytesize.FormatIEC(r.CopiedBytes))
 		r.describeRotation(&out)
 		for _, what := range r.LeftOut {
@@ -73,6 +82,9 @@ func (r *backupResult) write(o *cli.IO, asJSON bool) error {
 		return out.write(o)
 	})
 	findings := slices.Clone(r.Failures)
+	for _, period := range r.Unmounted {
+		findings = append(findings, "the snapshot lacks "+period)
+	}
 	if n := int64(len(r.Problems)); n > 0 {
 		findings = append(findings, plural(n, "chunk")+" of the store could not be read: run logstore check")
 	}

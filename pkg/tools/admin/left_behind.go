@@ -1,20 +1,10 @@
 package admin
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"sort"
-	"syscall"
 	"time"
 
-	"github.com/prometheus/prometheus/tsdb/fileutil"
-
-	"logstore/pkg/ingester"
-	"logstore/pkg/model"
 	"logstore/pkg/store/fsck"
 )
 
@@ -100,48 +90,4 @@ func (t *text) leftBehind(l leftBehind, isTrial bool, firstKeptDay string) {
 		"  - If another store writes to this bucket, the chunks may be its own: keep them, and rebuild nothing.\n"+
 		"  - Otherwise run logstore rebuild-index -from=%s -to=%s -write with the old configuration.\n",
 		own[0].Day, own[len(own)-1].Day)
-}
-
-// runsSince returns when a store that writes this bucket's index took the lock of the configuration's write-ahead log,
-// or zero if none holds it. The path alone proves nothing, because the new store may have the same one. The lock is
-// the file "lock", or a file in the directory of that name.
-func (b *opened) runsSince() (since time.Time) {
-	lock := filepath.Join(b.cfg.Ingester.WAL.Dir, "lock")
-	_ = filepath.WalkDir(lock, func(path string, entry fs.DirEntry, err error) error { // In doubt, no store runs.
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		if places, err := os.ReadFile(path); string(places) != b.IndexPlaces() {
-			return err
-		}
-		held, _, err := fileutil.Flock(path)
-		if err == nil {
-			return held.Release()
-		}
-		if info, statErr := entry.Info(); statErr == nil && errors.Is(err, syscall.EWOULDBLOCK) {
-			since = info.ModTime()
-		}
-		return err
-	})
-	return since
-}
-
-// unflushedWAL describes the write-ahead log at the configured path, if it has lines of the days that the bucket may
-// lack. Otherwise it returns an empty string.
-func (b *opened) unflushedWAL(ctx context.Context) string {
-	dir := b.cfg.Ingester.WAL.Dir
-	found, err := ingester.HasUnflushed(ctx, dir, func(from, through int64) bool {
-		return b.days.Touch(model.ChunkRef{From: from, Through: through})
-	})
-	if found {
-		return fmt.Sprintf("the write-ahead log in %s has unflushed lines: keep it, or let the store flush them "+
-			"(POST /flush?wait=true) and run this command again", dir)
-	}
-	for _, loki := range fsck.FindLokiWALs(dir, b.cfg.LokiDefaultWALDir()) {
-		err = errors.Join(err, loki.Check(ctx, *b.Bucket))
-	}
-	if err != nil {
-		return err.Error()
-	}
-	return ""
 }

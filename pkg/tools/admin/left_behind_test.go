@@ -22,7 +22,6 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
-	"logstore/pkg/wal"
 )
 
 // crash stores a chunk whose index rows are never uploaded, and returns the path of its object.
@@ -300,9 +299,19 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 	},
 	"the new store writes to the same bucket": func(_ *testing.T, from, _ smallStore) {
 		to := from.amended("prefix: index_", "prefix: moved_")
-		from.migrateTo(to, cli.ExitOK, "-write", "-verify")
+		require.Regexp(from.t, "tables index/index_20463/ to index/index_20464/.*Remove them once.*Keep the chunks",
+			from.migrateTo(to, cli.ExitOK, "-write", "-verify"))
 		to.flush("3 own")
 		require.NotContains(from.t, from.migrateTo(to, cli.ExitFindings, "-verify"), "not copied")
+	},
+	"a reindex changes the keys of chunks": func(t *testing.T, from, elsewhere smallStore) {
+		to := from.amended("v13, index: {prefix: index_", "v11, index: {prefix: moved_")
+		require.NotContains(t, from.migrateTo(to, cli.ExitOK), "Remove them", "a dry run has copied nothing")
+		require.Regexp(t, "index_20464/ to index/index_20464/.*remove the old copies.* acme/",
+			from.migrateTo(to, cli.ExitOK, "-write", "-from=2026-01-11"))
+		require.NotContains(t, from.migrateTo(elsewhere, cli.ExitOK, "-write"), "Remove them")
+		sameTables := from.amended("store: boltdb-shipper", "store: tsdb")
+		require.NotContains(t, from.migrateTo(sameTables, cli.ExitOK, "-write"), "Remove them")
 	},
 	"the source is running": func(t *testing.T, from, to smallStore) {
 		from.lockWAL(from, time.Now().Add(-2*time.Hour))
@@ -329,15 +338,11 @@ var auditedMigrations = map[string]func(t *testing.T, from, to smallStore){
 	"the log has an unflushed line": func(t *testing.T, from, to smallStore) {
 		dir := from.open().cfg.Ingester.WAL.Dir
 		require.NotContains(t, from.migrateTo(to, cli.ExitOK, "-write", "-verify"), dir)
-		log, err := wal.Open(wal.Config{Dir: filepath.Join(dir, "data"), SegmentSize: 1 << 20}, wal.OS)
-		require.NoError(t, err)
-		// This is a push of the line "x" at the time 1 (pkg/ingester/FORMAT.md).
-		push := []byte{1, 0, 1, 1, 3, 0, 0, 0, 2, 1, 'x', 0, 0, 0, 0}
-		_, err = log.Append(append(make([]byte, wal.HeaderSize), push...), log.Segment())
-		require.NoError(t, err)
-		require.NoError(t, log.Close())
-		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-verify"), dir+" has unflushed lines")
+		from.logUnflushedLine()
+		require.Contains(t, from.migrateTo(to, cli.ExitFindings, "-verify"), dir+" has unflushed lines")
 		require.NotContains(t, from.migrateTo(to, cli.ExitOK, "-verify", "-from=2026-01-11"), dir)
+		from.lockWAL(to, time.Now())
+		require.Contains(t, from.migrateTo(to, cli.ExitOK, "-verify"), "verified", "the log is the new store's")
 	},
 	"a backup says what it lacks": func(t *testing.T, from, _ smallStore) {
 		backUp := from.backUp

@@ -4,8 +4,10 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"time"
 
 	"logstore/pkg/config/bucketset"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/migrate"
@@ -37,14 +39,14 @@ data. A day whose lines are equal passes, even if a compactor has merged its chu
 -verify also lists the chunks in each object store that -config.file names, except an unused one that is the
 destination's. Each chunk must be copied or marked for deletion, or have only lines that are copied, deleted or expired.
 If a store on this machine holds the lock in ingester.wal.dir and writes the old index, the run is a trial, and chunks
-younger than 30 minutes are too new to judge. Lines that are only in a write-ahead log are not covered. The output names
-the log at ingester.wal.dir if it has such lines.
+younger than 30 minutes are too new to judge. Only this machine's write-ahead log is checked.
 
 The exit code is 3 in these cases:
 
   - A chunk cannot be read.
   - The -verify step finds a difference, a chunk that is left behind, or no chunks in the old store.
   - The -verify step cannot examine an object store that the file names or the bucket records.
+  - The -verify step finds unflushed lines in a stopped store's write-ahead log, or a period's directory is empty.
   - A pending delete request that exists only in the new store would delete copied lines.
   - A snapshot's lines are copied without the pending delete request that hides them, and nothing shows that the
     request was cancelled.
@@ -119,9 +121,10 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	to.buckets.OnlyExisting = !c.cfg.Write
 	c.cfg.Days, c.cfg.Parallel, c.cfg.DeleteDelay = from.days, c.parallel, to.cfg.Compactor.RetentionDeleteDelay
 	var wal string
+	var lokiWrote time.Time
 	if c.cfg.Verify {
 		// The log is read first, so that a line that is flushed meanwhile is in the later listing of the chunks.
-		wal = from.unflushedWAL(ctx)
+		wal, lokiWrote = from.unflushedWAL(ctx)
 	}
 
 	deps := migrate.Deps{Reporter: reporter{o}}
@@ -132,8 +135,9 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 		return err
 	}
 	var unopened []fsck.Examined
+	lock := from.walLock()
 	if c.cfg.Verify {
-		c.cfg.SourceRunsSince = from.runsSince()
+		c.cfg.SourceRunsSince = lock.runsSince
 		deps.Others, unopened = from.otherStores(to)
 	}
 	result, err := migrate.Run(ctx, c.cfg, deps)
@@ -156,7 +160,14 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 		if out.Unexamined, err = from.unexamined(ctx, deps, to, append(result.Examined, unopened...)); err != nil {
 			return fmt.Errorf("cannot verify: %w", err)
 		}
-		out.Verified = result.EmptyIndex == "" && len(out.LeftBehind)+len(out.Unexamined) == 0
+		// A log in use is that of a trial or of the new store. A trial of earlier days needs no lines of Loki's log.
+		reachesLoki := schema.Day(lokiWrote.Add(-from.cfg.Ingester.MaxChunkAge).UnixMilli()) <= from.days.Through
+		out.lacksWAL = wal != "" && !lock.isHeld && reachesLoki
+		hasAllLines := !out.lacksWAL && (wal == "" || !out.Trial)
+		out.Verified = result.EmptyIndex == "" && len(out.LeftBehind)+len(out.Unexamined) == 0 && hasAllLines
+	}
+	for _, left := range result.Leftovers {
+		o.Notef("%s", left)
 	}
 	err = out.write(o, c.json)
 	if result.EmptyIndex == "" {

@@ -52,7 +52,10 @@ func (b *opened) unexamined(
 	ctx context.Context, deps migrate.Deps, to *opened, stores []fsck.Examined,
 ) ([]string, error) {
 	s := deps.From
-	var places []string
+	places, err := b.unmounted(ctx, s)
+	if err != nil {
+		return nil, err
+	}
 	var oldest string
 	hasOtherStore := false
 	for _, e := range stores {

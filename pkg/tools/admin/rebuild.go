@@ -100,6 +100,8 @@ type rebuilt struct {
 
 	// firstKeptDay is the result of opened.firstKeptDay for the source.
 	firstKeptDay string
+	// lacksWAL is set if the lines of WAL fail the verification.
+	lacksWAL bool
 }
 
 // dayCount has the numbers of indexed chunks and entries of a tenant's day.
@@ -251,6 +253,9 @@ func (r *rebuilt) write(o *cli.IO, asJSON bool) error {
 	err := cli.Findings(o.Result(asJSON, r, r.writeText), len(r.Differences), "%s with differences", plural(int64(len(r.Differences)), "day"))
 	err = cli.Findings(err, r.unaccounted(), "keep the old store: it has %s", r.LeftBehind)
 	err = cli.Findings(err, len(r.Unexamined), "keep the old store: not all of it was examined")
+	if r.lacksWAL {
+		err = cli.Findings(err, 1, "keep the old store: lines of its write-ahead log are not copied")
+	}
 	err = cli.Findings(err, len(r.Misplaced), "%s left out, and all old index files kept: if schema_config is wrong, "+
 		"correct it. If a period has just begun, queries may still find them: let the store compact that day. "+
 		"Otherwise rebuild the index with the configuration that wrote them, and migrate from it",

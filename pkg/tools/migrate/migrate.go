@@ -130,6 +130,8 @@ type Result struct {
 	fsck.Audited
 	// IsTrial is set by Config.Verify if the source runs, and so is going to index its newest chunks.
 	IsTrial bool
+	// Leftovers tell the operator what a reindex within a bucket leaves there, and when to remove it.
+	Leftovers []string
 }
 
 // Run plans a migration and applies the plan.
@@ -143,6 +145,9 @@ func Run(ctx context.Context, cfg Config, deps Deps) (*Result, error) {
 	}
 	r.chunks.describe(&r.result.Plan)
 	r.result.Withdrawn = len(r.chunks.stale)
+	if cfg.Write {
+		r.result.Leftovers = r.leftovers()
+	}
 	if cfg.Verify {
 		if err := r.verify(ctx); err != nil {
 			return nil, fmt.Errorf("cannot verify: %w", err)
