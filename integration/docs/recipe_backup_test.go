@@ -73,7 +73,7 @@ func restoreStore(r *recipe) {
 
 	r.run("rm -r data")
 	require.Regexp(r, `(?s)are pending.*wanted.*no problem found`, r.run(r.next()))
-	r.configure("limits_config: {deletion_mode: filter-only}")
+	r.configure("limits_config: {deletion_mode: filter-only}\nruler: {poll_interval: 1s}")
 	r.store.Args = append(r.store.Args, hastyCompactor...)
 	r.store.Start()
 	require.Equal(r, "order paid", r.lines(shopSelector))
@@ -81,6 +81,31 @@ func restoreStore(r *recipe) {
 	r.run("logstore delete cancel -force " + id)
 	r.waitForLines(shopSelector, "wanted,order paid")
 	r.snapshot()
+	restoreLostBucket(r)
+}
+
+// restoreLostBucket empties the storage of a store that has a line only in its write-ahead log.
+func restoreLostBucket(r *recipe) {
+	r.push("app=shop", time.Second, "unflushed")
+	r.run("rm -r data/chunks/* data/rules/*")
+	reportsLoss := func() bool { return strings.Contains(r.run("logstore rules list || :"), "has lost rules") }
+	harness.Eventually(r.T, patience, "the loss of the rules is reported", reportsLoss)
+
+	r.write("spare.yaml", withoutPackages.Replace(codeBlocks(r.T, backupPage, "Restore some days")[0]))
+	r.run(r.next())
+	harness.Eventually(r.T, patience, "queries no longer warn", func() bool {
+		return !strings.Contains(strings.ToLower(r.run("logstore query -since=29d '"+shopSelector+"' || :")), "warning")
+	})
+	r.waitForLines(shopSelector, "wanted,order paid,unflushed")
+	harness.Eventually(r.T, patience, "the rules are back", func() bool { return !reportsLoss() })
+	r.run("mv backups backups.old")
+	r.snapshot()
+
+	// All of it is in the storage again, and not only in the process.
+	r.stop()
+	r.store.Start()
+	require.Equal(r, "wanted,order paid,unflushed", r.lines(shopSelector))
+	require.Contains(r, r.run("logstore rules list"), "errors")
 }
 
 // restoreDays checks that the running store gets the lost lines, but not a request or a rule that it has dropped.
