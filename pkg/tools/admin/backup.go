@@ -143,7 +143,9 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 		// The table manager removes the oldest days first, and logstore ignores its period.
 		firstKept := min(from.firstKeptDay(), fsck.Date(result.FirstDay))
 		result.Expired, result.LeftBehind = leftBehind(result.LeftBehind).splitAt(firstKept)
-		if c.isStopped && len(result.LeftBehind) > 0 {
+		// Without a pending upload, these chunks may be another store's, or those of an accepted loss.
+		pending, _ := os.ReadDir(filepath.Join(from.cfg.Common.PathPrefix, "pending-index"))
+		if lock.isFree && len(pending) > 0 && len(result.LeftBehind) > 0 {
 			result.Failures = append(result.Failures, "the snapshot lacks "+leftBehind(result.LeftBehind).String())
 		}
 		result.isComplete = (c.cfg.Flushed || c.isStopped) && len(result.LeftBehind)+len(result.Unmounted) == 0

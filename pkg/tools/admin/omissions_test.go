@@ -80,8 +80,8 @@ func storeWithFate(t *testing.T, rnd *rand.Rand, fate string) (s smallStore, hid
 	return s, fate == unmounted || fate == partKept
 }
 
-// The law: a verified migration and a backup exit with 3 if and only if they lack lines that the next run would lack,
-// too. They say "verified" and "complete" only if they lack none at all.
+// The law: a verified migration and a backup exit with 3 if and only if they lack lines that the next run would
+// lack, too. They say "verified" and "complete" only if they lack none at all.
 func TestSuccessMeansThatNothingIsMissing(t *testing.T) {
 	fates := []string{mounted, unmounted, unused, expired, partKept}
 	ends := []string{stopped, running, killed, killedIndexed}
@@ -100,6 +100,7 @@ func TestSuccessMeansThatNothingIsMissing(t *testing.T) {
 				from.logUnflushedLine()
 			case killedIndexed:
 				from.crash("9 cid")
+				writeFile(t, from.open().cfg.Common.PathPrefix, "pending-index", "index_20464@segment")
 			}
 			if rnd.IntN(2) == 0 {
 				from.crash("8 bob") // A replica's copy is no omission.
