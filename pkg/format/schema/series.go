@@ -3,6 +3,7 @@ package schema
 import (
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/binary"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
@@ -55,6 +56,15 @@ func SeriesIDsOf(lbls labels.Labels) []SeriesID {
 
 // hasOneID reports whether all versions of Go quote the values of a label set alike.
 func hasOneID(lbls labels.Labels) bool {
+	// Lookups ask this of each stream, and most labels are ASCII, which is tested eight bytes at a time.
+	var scratch [512]byte
+	text, bits := append(lbls.Bytes(scratch[:0]), 0, 0, 0, 0, 0, 0, 0), uint64(0)
+	for ; len(text) >= 8; text = text[8:] {
+		bits |= binary.LittleEndian.Uint64(text)
+	}
+	if bits&0x8080808080808080 == 0 {
+		return true
+	}
 	isAlike := true
 	lbls.Range(func(l labels.Label) { isAlike = isAlike && unicode15.HasAll(l.Value) })
 	return isAlike

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -19,6 +20,15 @@ func TestSeriesIDsDependOnNoVersionOfGo(t *testing.T) {
 	require.Equal(t, SeriesIDOf(night), ids[0])
 	require.Equal(t, "0GuwYYLVMLMCq3S4pcuAE1J1fY/DmFwFsdUyGFDUYBk", ids[1].String())
 	require.Len(t, SeriesIDsOf(labels.FromStrings("room", "Zürich 🚀")), 1)
+}
+
+func TestNewCharacterIsFoundAtAnyPlace(t *testing.T) {
+	for n := range 600 {
+		text := strings.Repeat("x", n)
+		require.True(t, hasOneID(labels.FromStrings("a", text)))
+		require.False(t, hasOneID(labels.FromStrings("a", text+"\u0378")), n)
+		require.False(t, hasOneID(labels.FromStrings("a", "\u0378"+text)), n)
+	}
 }
 
 func TestJoinIDs(t *testing.T) {
