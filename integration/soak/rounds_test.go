@@ -86,7 +86,8 @@ func requestKind(r *http.Request) string {
 		return verb + " skip indexes"
 	case strings.HasPrefix(key, "fake/") && verb != "LIST":
 		return verb + " chunk"
-	case strings.HasPrefix(key, "index/") && !strings.Contains(key, "delete_requests"):
+	case strings.HasPrefix(key, "index/") && !strings.Contains(key, "delete_requests"),
+		strings.HasPrefix(key, "__logstore__/short-index/"):
 		return verb + " index"
 	}
 	return ""

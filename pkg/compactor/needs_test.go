@@ -71,7 +71,8 @@ func TestIdlePassDoesNotGrowWithDays(t *testing.T) {
 		w.settle()
 		recorder.requests = nil
 		w.run()
-		require.Len(t, recorder.requestsWith("index/index_"), 1)
+		require.Len(t, recorder.requestsWith(" index/index_"), 1)
+		require.Len(t, recorder.requestsWith("short-index/"), 1)
 		require.Zero(t, w.comp.compaction.backlog.Len())
 	})
 }

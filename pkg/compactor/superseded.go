@@ -10,6 +10,7 @@ import (
 
 	"logstore/pkg/compactor/leader"
 	"logstore/pkg/objstore"
+	"logstore/pkg/shipper"
 )
 
 // supersededFiles removes the index files that manifests supersede, and then the manifests. Its state is in the bucket.
@@ -43,7 +44,7 @@ func (s *supersededFiles) removeDue(ctx context.Context, term *leader.Term, all 
 
 // removeFrom removes the files that are due, and later, when no reader can have them in a listing any more, their
 // manifests. It returns the remaining manifests. The files are removed only if those that replace them exist: a bucket
-// that was restored from a backup may lack them.
+// that was restored from a backup may lack them. The short forms of all files that are gone are removed last.
 func (s *supersededFiles) removeFrom(
 	ctx context.Context, term *leader.Term, b objstore.Bucket, all manifests,
 ) (manifests, error) {
@@ -59,6 +60,11 @@ func (s *supersededFiles) removeFrom(
 		}
 		if !done {
 			left = append(left, m)
+		}
+	}
+	for i := range s.buckets.periods {
+		if s.buckets.of(i) == b {
+			errs = append(errs, shipper.RemoveStrayShortForms(ctx, b, &s.buckets.periods[i]))
 		}
 	}
 	return left, errors.Join(errs...)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/compactor/leader"
+	"logstore/pkg/shipper"
 )
 
 // maxBatchRows bounds the rows of the files that are encoded and in memory together. A larger file is encoded alone.
@@ -39,11 +40,14 @@ func (s *tableStore) uploadFiles(
 	// If nothing is left of a compaction group, no file replaces the superseded ones.
 	outputs = slices.DeleteFunc(slices.Clone(outputs), func(out *output) bool { return out.rows == 0 })
 	for batch := range batches(outputs, s.cfg.UploadParallelism) {
-		objects := make([][]byte, len(batch))
+		objects, shorts := make([][]byte, len(batch)), make([]shipper.ShortForm, len(batch))
 		var group errgroup.Group
 		for i, out := range batch {
 			group.Go(func() (err error) {
 				out.name, objects[i], err = o.marshal(out, stamp, merged)
+				if !o.isTSDB() {
+					shorts[i] = shipper.Shorten(out.path, o.p, o.day, out.file().Key(o.prefix()), len(objects[i]))
+				}
 				return errors.Join(err, os.Remove(out.path))
 			})
 		}
@@ -59,6 +63,9 @@ func (s *tableStore) uploadFiles(
 		objects = slices.DeleteFunc(objects, func(object []byte) bool { return object == nil })
 		if err := s.uploadAnnounced(ctx, term, o, keys, objects); err != nil {
 			return nil, err
+		}
+		for _, short := range shorts {
+			short.Put(ctx, o.bucket, s.logger)
 		}
 		published = append(published, keys...)
 	}

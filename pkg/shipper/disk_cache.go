@@ -126,7 +126,7 @@ func (c *downloads) adoptTable(key tableKey, dir string) error {
 		if err != nil {
 			return err
 		}
-		if strings.HasSuffix(rel, tempSuffix) {
+		if rel = strings.TrimSuffix(rel, shortSuffix); strings.HasSuffix(rel, tempSuffix) {
 			return os.Remove(path)
 		}
 		info, err := e.Info()

@@ -43,6 +43,12 @@
 // or cannot be written, files are downloaded into memory and not cached (nodisk.go). Rows for which the active
 // directory has no room are uploaded at once, from memory.
 //
+// # Short forms
+//
+// Inflating a large bbolt file is much of a first query. So whoever uploads one also uploads its short form, which
+// lookups download in its place (short_form.go, FORMAT.md). Only lookups read it, and only for a file that is listed.
+// After any fault they read the file. The compactor removes the short forms of the files that are gone.
+//
 // # Lost files
 //
 // A copy that is damaged while it is open is downloaded again. A local file that is removed or damaged before its

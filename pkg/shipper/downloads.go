@@ -122,6 +122,8 @@ type downloads struct {
 	memoryBytes, warnedFull atomic.Int64
 	// swept is set while the cache location has no quarantined copies.
 	swept atomic.Bool
+	// firstShortDay is the first day whose files may have short forms.
+	firstShortDay atomic.Int64
 }
 
 func (c *downloads) table(key tableKey) *remoteTable {

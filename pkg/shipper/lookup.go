@@ -24,7 +24,17 @@ import (
 // tableFile is an open file of a table.
 type tableFile struct {
 	path string
-	file *boltindex.File
+	// Either file or short is nil.
+	file  *boltindex.File
+	short *series.Short
+}
+
+// size returns the size of the bbolt file, which is an estimate for a short form.
+func (f tableFile) size() (int64, error) {
+	if f.short != nil {
+		return shortShare * f.short.Size(), nil
+	}
+	return f.file.Size()
 }
 
 // tableView is the set of open files that a lookup reads of a table.
@@ -54,6 +64,7 @@ func (s scope) readTable(ctx context.Context, key tableKey, tenant string, fn fu
 		return err // The damage is in the bucket.
 	}
 	if len(copies) > 0 {
+		s.remote.use(key).hadDamage.Store(true)
 		s.logger.Warn("index lookup failed, downloading the files of its table again", "err", err)
 	}
 	for _, path := range copies {
@@ -132,7 +143,7 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 				v.release()
 				return nil, err
 			}
-			v.files = append(v.files, tableFile{p.path, file})
+			v.files = append(v.files, tableFile{path: p.path, file: file})
 			releases = append(releases, r)
 		}
 	}
@@ -150,7 +161,9 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 		v.copies = append(v.copies, f.path)
 		switch file := f.file.(type) {
 		case *boltindex.File:
-			v.files = append(v.files, tableFile{f.path, file})
+			v.files = append(v.files, tableFile{path: f.path, file: file})
+		case *shortFile:
+			v.files = append(v.files, tableFile{path: f.path, short: file.Short})
 		case *tsdbFile:
 			streamsKey := fileKey{f.path, tenant}
 			cached := s.decoded.cachedStreams(streamsKey)
@@ -193,6 +206,9 @@ func (v *tableView) sets(ctx context.Context) ([]*series.Set, error) {
 		}
 		set, err := v.decoded.sets.get(fileKey{f.path, v.tenant}, func() (decodedStreams, error) {
 			v.metrics.decodes.Inc()
+			if f.short != nil {
+				return f.short.DecodeSet(v.tenant)
+			}
 			return series.DecodeSet(f.file, p, v.tenant, v.key.day)
 		})
 		if err != nil {
@@ -262,6 +278,8 @@ const (
 	manyOf          = 32
 	// rowShare is the minimum ratio of a file's size to that of its chunk rows in memory.
 	rowShare = 4
+	// shortShare is about the minimum ratio of a file's size to that of its short form.
+	shortShare = 12
 )
 
 // chunks adds to streams, ascending by id, their chunks in a file that overlap the milliseconds [from, through].
@@ -276,11 +294,16 @@ func (v *tableView) chunks(f tableFile, from, through int64, streams []schema.Se
 	}
 	v.metrics.rowStreams.WithLabelValues(source).Add(float64(len(streams)))
 	if !ok {
-		size, err := f.file.Size()
+		size, err := f.size()
 		if err == nil && size <= min(smallFile+manyOf*fileStreamBytes*int64(len(streams)), rowShare*v.decoded.rows.limit) {
 			rows, err = v.decoded.rows.get(key, func() (*series.ChunkRows, error) {
+				if f.short != nil {
+					return f.short.ReadChunkRows(v.tenant, v.key.day, nil)
+				}
 				return series.ReadChunkRows(f.file, v.tenant, v.key.day)
 			})
+		} else if f.short != nil {
+			rows, err = f.short.ReadChunkRows(v.tenant, v.key.day, streams)
 		}
 		if err != nil {
 			return err

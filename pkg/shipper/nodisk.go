@@ -44,7 +44,7 @@ func (t *remoteTable) fetchIntoMemory(ctx context.Context, f *remoteFile, full e
 		free()
 		return openedFile{}, fmt.Errorf("%w: %w", full, errNoMemory)
 	}
-	file, err := openAs(f.object.Name, m.path)
+	file, err := openAs(f.path, m.path)
 	if err != nil {
 		free()
 		return openedFile{}, err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/objstore"
 )
 
@@ -21,6 +22,8 @@ type remoteTable struct {
 	c    *downloads
 	key  tableKey
 	name string
+	// hadDamage is set once a lookup has failed on an open file. Short forms are then avoided, as a possible cause.
+	hadDamage atomic.Bool
 
 	bucketListing
 	// compared has the versions of other members for which the table was listed again since its last change.
@@ -108,7 +111,7 @@ func (t *remoteTable) list(ctx context.Context) error {
 				t.c.lineages.end(t.key.day)
 			}
 			t.compared = nil
-			t.files[object] = &remoteFile{object: object, path: t.localPath(object)}
+			t.files[object] = &remoteFile{object: object, path: t.localPath(object, sizes[object])}
 		}
 		t.files[object].size.Store(sizes[object])
 	}
@@ -178,8 +181,12 @@ func (t *remoteTable) confirmGone(ctx context.Context, found map[schema.IndexFil
 	return nil
 }
 
-func (t *remoteTable) localPath(object schema.IndexFile) string {
-	return filepath.Join(t.c.cfg.CacheLocation, t.name, filepath.FromSlash(object.LocalName()))
+func (t *remoteTable) localPath(object schema.IndexFile, size int64) string {
+	path := filepath.Join(t.c.cfg.CacheLocation, t.name, filepath.FromSlash(object.LocalName()))
+	if t.c.store == schema.StoreBoltDB && !tsdb.IsFile(object.Name) && isShortened(size) {
+		return path + shortSuffix
+	}
+	return path
 }
 
 // filesOf returns the files that wanted accepts.
@@ -351,8 +358,11 @@ func (t *remoteTable) fetch(ctx context.Context, f *remoteFile, room *reservatio
 	return openedFile{file: file}, nil
 }
 
-// receive downloads an object to a path.
+// receive downloads an object, or its short form, to a path.
 func (t *remoteTable) receive(ctx context.Context, f *remoteFile, path string, admit func(int) error) error {
+	if t.receiveShort(ctx, f, path, admit) {
+		return nil
+	}
 	return retryLonger(ctx, true, t.isRecent(), false, func(ctx context.Context) error {
 		r, err := objstore.NewReader(ctx, t.bucket(), f.object.Key(t.keyPrefix()))
 		if objstore.IsTemporary(err) {

@@ -130,16 +130,16 @@ func (d *activeDirs) mergeFiles(path string, parts []*segment) error {
 	return boltindex.Merge(path, files...)
 }
 
-// marshalBolt returns a sealed file as an object of store boltdb-shipper.
-func (f *localFile) marshalBolt() ([]byte, error) {
+// marshalBolt returns a sealed file as an object of store boltdb-shipper, which pack makes of one bbolt file.
+func (f *localFile) marshalBolt(pack func(path string) ([]byte, error)) ([]byte, error) {
 	parts := *f.segments.Load()
 	if len(parts) == 1 {
-		return boltindex.Compress(parts[0].source())
+		return pack(parts[0].source())
 	}
 	temp := filepath.Join(f.dirs.tableDir(f.table), f.name+packSuffix)
 	if err := f.dirs.mergeFiles(temp, parts); err != nil {
 		return nil, err
 	}
 	defer f.dirs.forget(temp)
-	return boltindex.Compress(temp)
+	return pack(temp)
 }

@@ -132,6 +132,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 		s.deliveries.Maintain(ctx)
 		s.uploader.publishLosses(ctx)
 		s.marker.checkAtStart(ctx)
+		s.remote.copies.findShortForms(ctx)
 		s.remote.becomeReady(ctx)
 	}()
 	defer func() { <-preparing }()

@@ -37,11 +37,11 @@ func (s scope) Tenants(ctx context.Context, spans []schema.DayRange) ([]string, 
 // addTenants adds the tenants of the open files to a set.
 func (v *tableView) addTenants(ids map[string]struct{}) error {
 	for _, f := range v.files {
-		err := f.file.ViewBuckets(func(_ string, c *boltindex.Cursor) error {
-			addTenantsOfRows(ids, &v.periods[v.key.period], c)
-			return nil
-		})
-		if err != nil {
+		if f.short != nil {
+			for id := range f.short.Tenants() {
+				ids[id] = struct{}{}
+			}
+		} else if err := addTenantsOfFile(ids, f.file, &v.periods[v.key.period]); err != nil {
 			return err
 		}
 	}
@@ -55,6 +55,13 @@ func (v *tableView) addTenants(ids map[string]struct{}) error {
 		}
 	}
 	return nil
+}
+
+func addTenantsOfFile(ids map[string]struct{}, f *boltindex.File, p *schema.PeriodConfig) error {
+	return f.ViewBuckets(func(_ string, c *boltindex.Cursor) error {
+		addTenantsOfRows(ids, p, c)
+		return nil
+	})
 }
 
 // addTenantsOfRows reads one row of each run of keys that begin with the same tenant, and seeks to the next run.

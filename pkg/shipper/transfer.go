@@ -68,7 +68,7 @@ func (u *uploader) transferFile(ctx context.Context, f *localFile) error {
 	if err := u.repair(f); err != nil || len(*f.segments.Load()) == 0 {
 		return err
 	}
-	object, err := f.marshalBolt()
+	object, err := f.marshalBolt(boltindex.Compress)
 	if err != nil {
 		return err
 	}

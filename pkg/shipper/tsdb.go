@@ -33,8 +33,11 @@ func (f *tsdbFile) readEnds() [2][4]byte {
 }
 
 // Close unmaps the file. No result of the Index points into it.
-func (f *tsdbFile) Close() error {
-	if err := f.mapped.Close(); !errors.Is(err, os.ErrClosed) {
+func (f *tsdbFile) Close() error { return unmap(f.mapped) }
+
+// unmap closes a mapping whose file descriptor may be closed.
+func unmap(mapped *fileutil.MmapFile) error {
+	if err := mapped.Close(); !errors.Is(err, os.ErrClosed) {
 		return err
 	}
 	return nil
@@ -65,6 +68,11 @@ func openIndex(path string) (io.Closer, error) { return openAs(path, path) }
 func openAs(name, path string) (io.Closer, error) {
 	if tsdb.IsFile(name) {
 		return openTSDB(path)
+	}
+	if strings.HasSuffix(name, shortSuffix) {
+		if short, err := openShort(path); err == nil {
+			return short, nil
+		}
 	}
 	return boltindex.Open(path)
 }

@@ -9,6 +9,7 @@ import (
 
 	"logstore/internal/backoff"
 	"logstore/internal/failpoint"
+	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 )
 
@@ -84,7 +85,15 @@ func (u *uploader) uploadFile(ctx context.Context, f *localFile) error {
 		return err
 	}
 	p := &u.periods[f.period]
-	marshal := f.marshalBolt
+	key := f.object().Key(p.TableKey(f.table))
+	var short ShortForm
+	marshal := func() ([]byte, error) {
+		return f.marshalBolt(func(path string) ([]byte, error) {
+			object, err := boltindex.Compress(path)
+			short = Shorten(path, p, f.day, key, len(object))
+			return object, err
+		})
+	}
 	if p.Store == schema.StoreTSDB {
 		marshal = f.marshalTSDB
 	}
@@ -101,13 +110,13 @@ func (u *uploader) uploadFile(ctx context.Context, f *localFile) error {
 	if err := pointPacked.Hit(); err != nil {
 		return err
 	}
-	key := f.object().Key(p.TableKey(f.table))
 	if err := u.bucket(f.period).Put(ctx, key, object); err != nil {
 		return fmt.Errorf("cannot upload %s: %w", key, err)
 	}
 	if err := pointUploaded.Hit(); err != nil {
 		return err
 	}
+	short.Put(ctx, u.bucket(f.period), u.logger)
 	u.metrics.uploadedBytes.Add(float64(len(object)))
 	u.logger.Info("index file uploaded", "key", key, "bytes", len(object))
 	return nil

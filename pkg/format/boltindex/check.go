@@ -20,7 +20,7 @@ const (
 // Check walks all pages of a table file and returns the first fault on which bbolt would panic or loop: bad meta pages,
 // page numbers beyond the end, loops, elements outside of their page, keys out of order.
 func Check(path string) (err error) {
-	defer guard(path, &err)()
+	defer Guard(path, &err)()
 	info, err := os.Stat(path)
 	if err != nil {
 		return fmt.Errorf("cannot check index file %s: %w", path, err)

@@ -42,7 +42,7 @@ func Open(path string) (f *File, err error) {
 	if err := Check(path); err != nil {
 		return nil, err
 	}
-	defer guard(path, &err)()
+	defer Guard(path, &err)()
 	var file *os.File
 	open := func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
 		file, err = os.OpenFile(name, flag, mode)
@@ -57,8 +57,8 @@ func Open(path string) (f *File, err error) {
 	return &File{path: path, db: db}, nil
 }
 
-// guard converts panics and memory faults to an error, until the returned function is called.
-func guard(path string, err *error) func() {
+// Guard converts panics and memory faults to an error, until the returned function is called.
+func Guard(path string, err *error) func() {
 	before := debug.SetPanicOnFault(true)
 	return func() {
 		debug.SetPanicOnFault(before)
@@ -133,7 +133,7 @@ func (f *File) Buckets() ([]string, error) {
 }
 
 func (f *File) view(fn func(tx *bolt.Tx) error) (err error) {
-	defer guard(f.path, &err)()
+	defer Guard(f.path, &err)()
 	f.views.RLock()
 	defer f.views.RUnlock()
 	tx, err := f.begin()

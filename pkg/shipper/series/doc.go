@@ -4,6 +4,8 @@
 // A bbolt file has no postings. DecodeSet reads its streams into a Set, which builds them. The chunks of the matching
 // streams are then either sought in the file (LookupChunks), or taken from all of its rows in memory (ChunkRows).
 //
+// The short form of a bbolt file (Short) yields the same Set and ChunkRows for less work.
+//
 // A TSDB file has postings of its own, which a TSDBReader uses. The labels that it has decoded can be kept for later
 // lookups (TSDBStreams).
 //

@@ -7,10 +7,12 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/shipper"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/skipstore"
 )
@@ -60,7 +62,7 @@ func Take(ctx context.Context, b *fsck.Bucket) (*Inventory, error) {
 		days:    map[int64]map[string]*entry{},
 		first:   math.MaxInt64,
 	}
-	listed := map[objstore.Bucket]bool{}
+	listed, shortForms := map[objstore.Bucket]bool{}, map[string]int64{}
 	for _, o := range b.Chunks {
 		if listed[o.Bucket] {
 			continue
@@ -76,6 +78,8 @@ func Take(ctx context.Context, b *fsck.Bucket) (*Inventory, error) {
 				inv.addBundle(bundle, info)
 			} else if name, err := o.ParseChunkKey(info.Key); err == nil && belongs(name.From) {
 				inv.addChunk(name, info)
+			} else if strings.HasPrefix(info.Key, shipper.ShortPrefix) {
+				shortForms[info.Key] = info.Size
 			}
 			return nil
 		})
@@ -90,7 +94,7 @@ func Take(ctx context.Context, b *fsck.Bucket) (*Inventory, error) {
 	}
 	for _, t := range tables {
 		for _, f := range t.Files {
-			inv.entry(t.Day, f.Tenant).add(Sizes{Index: f.Size})
+			inv.entry(t.Day, f.Tenant).add(Sizes{Index: f.Size + shortForms[shipper.ShortKey(f.Key, f.Size)]})
 		}
 	}
 	for day := range inv.days {

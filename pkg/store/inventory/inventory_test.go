@@ -14,6 +14,7 @@ import (
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/retention"
+	"logstore/pkg/shipper"
 	"logstore/pkg/store"
 	"logstore/pkg/store/fsck"
 )
@@ -60,7 +61,8 @@ func TestTenantsShareIndexFiles(t *testing.T) {
 		b.put("rules/a/team/group", 1000)
 		period, today := &b.Periods[0], schema.Day(time.Now().UnixMilli())
 		b.put(period.TableKey(period.Table(today-1))+"member.gz", 31)
-		b.put(period.TableKey(period.Table(today))+"member.gz", 7)
+		b.put(period.TableKey(period.Table(today))+"member.gz", 5)
+		b.put(shipper.ShortKey(period.TableKey(period.Table(today))+"member.gz", 5), 2)
 
 		all := b.take().Summarize(func(string) bool { return true })
 		require.Equal(t, Sizes{Chunks: 305, Index: 38, Total: 343}, all.Sizes)

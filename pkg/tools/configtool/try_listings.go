@@ -54,7 +54,7 @@ func listingsOf(cfg *config.Config, set *componentconfig.Settings, use bucketUse
 		index := indexStore == use.name
 		last := i == len(set.Periods)-1
 		add(index, "", set.Periods[i].PathPrefix)
-		add(index, "__logstore__/", "sidecars/tables/")
+		add(index, "__logstore__/", "short-index/", "sidecars/tables/")
 		add(index, "__logstore__/compactor/", "claims/", "damaged/", "manifests/", "notices/")
 		add(index, "__logstore__/compactor/", "marks", "marks/", "marks-expired/")
 		add(index && last, "__logstore__/", "compactor/lock/", "receipts/", "uploads/", "uploads/strays/")
