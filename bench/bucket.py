@@ -40,7 +40,7 @@ def kind_of(key: str) -> str:
         return "skip"
     if key.startswith(CHUNKS):
         return "chunk"
-    return "index" if key.startswith("index/") and "delete_req" not in key else "other"
+    return "index" if key.startswith(("index/", "__logstore__/short-index/")) and "delete_req" not in key else "other"
 
 
 def tally(items: Iterable[tuple[str, int]]) -> str:

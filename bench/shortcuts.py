@@ -334,6 +334,7 @@ def pods_load(run: Run, args: argparse.Namespace) -> None:
     store.flush()
     absent = Question("an absent ID", "number", HOUR, f'sum(count_over_time({{app="jobs"}} |= "{"5a" * 16}" [1h]))', "")
     measure(store, "pods", "ids-first", store.questions([absent], end))
+    measure(store, "pods, cold", "short-index", store.questions([absent], end), cold=True)
 
 
 def seconds_load(run: Run, args: argparse.Namespace) -> None:

@@ -43,6 +43,8 @@ type Config struct {
 	ChunkRetain   time.Duration
 	// ListsByDirectory makes the bucket list "a/1" before "a-b/1", as SeaweedFS does. Amazon S3 sorts whole keys.
 	ListsByDirectory bool `json:",omitempty"`
+	// ShortForms gives every bbolt index file a short form. Otherwise the files of a history are too small for one.
+	ShortForms bool `json:",omitempty"`
 	// MemoryLimit is logstore.memory_limit. A small one makes members spill their slow streams.
 	MemoryLimit string `json:",omitempty"`
 
@@ -150,6 +152,7 @@ func drawConfig(r *rand.Rand, seed uint64) Config {
 		c.takeOldShape(shape)
 	}
 	c.ListsByDirectory = shape.IntN(2) == 0
+	c.ShortForms = seed%4 != 3
 	return c
 }
 

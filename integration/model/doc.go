@@ -46,6 +46,8 @@
 // repeated (levels_test.go). Tenants, streams and diverged replicas get the same lines with other metadata
 // (draw_twins_test.go). Some pushes use OTLP (otlp_test.go), and some series have two streams (draw_moved_test.go).
 //
+// In three of four histories every bbolt index file gets a short form, however small it is.
+//
 // Half of the queries have a search. A query is asked until the columns that are built on demand have answered it, and
 // then the results cache (repeat_test.go). Some queries are repeated under a label policy or for all tenants, or are
 // followed by a count of distinct values or by alerts with lines (viewer_test.go, alert_test.go). A third of the

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"logstore/internal/shortcut"
+	"logstore/pkg/shipper"
 )
 
 const (
@@ -124,6 +125,9 @@ func TestIsolated(t *testing.T) {
 	// This has an effect only with the build tag shortcuts. The other half of the histories reaches all shortcuts.
 	if h.Seed%2 == 1 {
 		assert.NoError(t, shortcut.SwitchOff(shortcut.Draw(h.Seed)...))
+	}
+	if h.Config.ShortForms {
+		shipper.MinShortened = 1
 	}
 	t.Chdir(dir)
 	synctest.Test(t, func(*testing.T) {

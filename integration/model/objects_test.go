@@ -78,6 +78,7 @@ func (w *world) checkObjects(m *member, lastFault time.Time) {
 	b := w.inspect(m.config)
 	for attempt := 0; ; attempt++ {
 		violation, message := retained, cmp.Or(w.findDeletedLine(b), w.findDeletedSkipIndex(b), w.findDeletedStream(b))
+		message = cmp.Or(message, w.findStrayShortForm(b))
 		if message == "" {
 			violation, message = inconsistent, w.findInconsistency(b, lastFault)
 		}

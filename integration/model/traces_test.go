@@ -7,12 +7,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/objstore"
+	"logstore/pkg/shipper"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/skipstore"
 )
@@ -100,6 +102,24 @@ func (o *oracle) traceIn(index *skipindex.ChunkIndex, block *skipindex.Block) (t
 		}
 	})
 	return trace
+}
+
+// findStrayShortForm looks for a short form without its index file. The others have only the streams of their files.
+func (w *world) findStrayShortForm(b *fsck.Bucket) string {
+	for _, in := range b.Index {
+		var keys []string
+		ofFiles := map[string]bool{}
+		w.must(in.List(context.Background(), "", func(o objstore.ObjectInfo) error {
+			keys, ofFiles[shipper.ShortKey(o.Key, o.Size)] = append(keys, o.Key), true
+			return nil
+		}))
+		for _, key := range keys {
+			if strings.HasPrefix(key, shipper.ShortPrefix) && !ofFiles[key] {
+				return fmt.Sprintf("short form %s has outlived its index file", key)
+			}
+		}
+	}
+	return ""
 }
 
 // findDeletedStream looks in all index files, superseded or not, for a stream of which every line is deleted.
