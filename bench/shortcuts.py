@@ -320,6 +320,23 @@ def ages_load(run: Run, args: argparse.Namespace) -> None:
     measure(store, "ages, cold", "time-bounds", questions, cold=True)
 
 
+def deletes_load(run: Run, args: argparse.Namespace) -> None:
+    """A count while each of 200 customers has a delete request of its own."""
+    store = Switchable(run, args, settings={"compactor": {"retention_enabled": True, "delete_request_store": "s3"}})
+    end, customers = int(time.time()) // 60 * 60, [f"{rng.getrandbits(128):032x}" for _ in range(10_000)]
+    store.start()
+    times = sorted(rng.sample(range((end - HOUR) * SECOND, end * SECOND), 60_000 * args.scale))
+    for first in range(0, len(times), 5000):
+        lines = ((ts, json.dumps({"msg": "paid", "customer": rng.choice(customers)})) for ts in times[first:][:5000])
+        store.push(encode_streams([(label_text({"app": "shop"}), map(encode_entry, lines))]))
+    store.flush()
+    for customer in customers[:200]:
+        query = f'{{app="shop"}} | json | customer="{customer}"'
+        store.call("/loki/api/v1/delete", b"", query=query, start=end - HOUR, end=end)
+    count = Question("a count", "number", HOUR, 'sum(count_over_time({app="shop"} [1h]))', "")
+    measure(store, "deletes", "delete-ngrams", store.questions([count], end))
+
+
 def pods_load(run: Run, args: argparse.Namespace) -> None:
     """A search for an ID in a flushed hour of many pods."""
     store, end, pods = Switchable(run, args), int(time.time()) // 60 * 60, args.pods or 30_000
@@ -370,6 +387,7 @@ LOADS = {
     "export": export_load,
     "weeks": weeks_load,
     "ages": ages_load,
+    "deletes": deletes_load,
     "pods": pods_load,
     "seconds": seconds_load,
 }
