@@ -1,8 +1,13 @@
 package httpclient
 
 import (
+	"bufio"
+	"bytes"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
+	"net/url"
 	"strings"
 
 	promconfig "github.com/prometheus/common/config"
@@ -69,6 +74,14 @@ func (c *Config) Client(name string) (*http.Client, error) {
 	return client, nil
 }
 
+// New returns a client with the rules of this package, for requests that carry their own credentials.
+func New(base http.RoundTripper) *http.Client {
+	return &http.Client{Transport: &transport{plain: base, signed: base, follows: true}, CheckRedirect: checkRedirect}
+}
+
+// ErrIntercepted is wrapped by the error of a request that has not reached its route. A retry may succeed.
+var ErrIntercepted = errors.New("the request was intercepted")
+
 const maxRedirects = 10
 
 func checkRedirect(req *http.Request, via []*http.Request) error {
@@ -81,7 +94,7 @@ func checkRedirect(req *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// transport keeps method and body over redirects, and sends credentials to the first host only.
+// transport applies the rules of the package to each request and its response.
 type transport struct {
 	plain, signed http.RoundTripper
 	follows       bool
@@ -94,21 +107,53 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		next, req = t.plain, withoutConfigured(req)
 	}
 	resp, err := next.RoundTrip(req)
-	if err != nil || !t.follows || req.Method == http.MethodGet || req.Method == http.MethodHead {
-		return resp, err
+	if err != nil {
+		return nil, err
 	}
-	// Go's client, as browsers do, follows these with a GET. 308 and 307 keep method and body.
-	switch resp.StatusCode {
-	case http.StatusMovedPermanently:
-		resp.StatusCode = http.StatusPermanentRedirect
-	case http.StatusFound:
-		resp.StatusCode = http.StatusTemporaryRedirect
-	case http.StatusSeeOther:
-		// It redirects to a GET, such as of a login page: the request was not processed. Without a Location the client
-		// returns the response.
-		resp.Header.Del("Location")
+	answer := "a web page"
+	switch reads := req.Method == http.MethodGet || req.Method == http.MethodHead; {
+	case resp.StatusCode/100 == 2 && isPage(resp):
+	case resp.StatusCode/100 == 3 && t.follows && !reads:
+		to, err := req.URL.Parse(resp.Header.Get("Location"))
+		if err != nil {
+			to = &url.URL{}
+		}
+		if code := keepsMethod[resp.StatusCode]; code != 0 && route(to) == route(req.URL) {
+			resp.StatusCode = code
+			return resp, nil
+		}
+		answer = "a redirect to " + to.Host + to.EscapedPath() // The query of a login page may repeat secrets.
+	default:
+		return resp, nil
 	}
-	return resp, nil
+	_ = resp.Body.Close() // Nothing was written.
+	return nil, fmt.Errorf("%w by %s (%s): check the address and the credentials", ErrIntercepted, answer, resp.Status)
+}
+
+// keepsMethod has the status with which Go's client follows a redirect with the same method and body. A 303 asks for a
+// GET, and is never followed.
+var keepsMethod = map[int]int{301: 308, 302: 307, 307: 307, 308: 308}
+
+// route returns the path of a URL without the prefix under which a gateway may have put the API.
+func route(u *url.URL) string {
+	return strings.TrimSuffix(u.Path[max(0, strings.Index(u.Path, "/api/")):], "/")
+}
+
+// isPage reports whether the body of a response is HTML, and leaves the body unread.
+func isPage(resp *http.Response) bool {
+	kind := strings.ToLower(resp.Header.Get("Content-Type"))
+	if strings.Contains(kind, "ndjson") {
+		return false // The first bytes of a stream may take long.
+	}
+	body := bufio.NewReader(resp.Body)
+	resp.Body = struct {
+		io.Reader
+		io.Closer
+	}{body, resp.Body}
+	head, _ := body.Peek(1024) // The caller gets the error when it reads on.
+	// Some servers declare every response as HTML, even "OK" or JSON.
+	hasTags := strings.Contains(kind, "html") && bytes.Contains(head, []byte("<")) && head[0] != '{'
+	return hasTags || strings.HasPrefix(http.DetectContentType(head), "text/html")
 }
 
 // CloseIdleConnections is called by the method of that name of http.Client.

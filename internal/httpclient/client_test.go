@@ -63,17 +63,17 @@ func echo(w http.ResponseWriter, r *http.Request) {
 func TestRedirectsKeepMethodAndBody(t *testing.T) {
 	target := server(t, echo)
 	for status, want := range map[int]string{301: "POST body ", 302: "POST body ", 307: "POST body ", 308: "POST body ", 303: ""} {
-		from := server(t, func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, target.URL+"/x", status) })
-		got, text, err := post(t, DefaultConfig, from.URL)
-		require.NoError(t, err)
+		from := server(t, func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, target.URL, status) })
+		_, text, err := post(t, DefaultConfig, from.URL)
 		if want == "" {
-			require.Equal(t, status, got, "the caller sees the answer")
+			require.ErrorIs(t, err, ErrIntercepted)
 			continue
 		}
+		require.NoError(t, err)
 		require.Equal(t, want, text, status)
 		stays := DefaultConfig
 		stays.HTTP.FollowRedirects = false
-		got, _, err = post(t, stays, from.URL)
+		got, _, err := post(t, stays, from.URL)
 		require.NoError(t, err)
 		require.Equal(t, status, got)
 	}
@@ -86,6 +86,60 @@ func TestRedirectsKeepMethodAndBody(t *testing.T) {
 	trusting.HTTP.TLSConfig.InsecureSkipVerify = true
 	_, _, err = post(t, trusting, secure.URL)
 	require.ErrorContains(t, err, "from https to http")
+}
+
+func TestWritesFollowOnlyTheSameRoute(t *testing.T) {
+	target := server(t, echo)
+	for path, follows := range map[string]bool{
+		"/api/v1/write":                      true,
+		"/api/v1/write/":                     true,
+		"/prometheus/api/v1/write":           true,
+		"/":                                  false,
+		"/api/v1/login":                      false,
+		"/login?next=/api/v1/write?key=hush": false,
+	} {
+		for _, status := range []int{301, 302, 307, 308} {
+			from := server(t, http.RedirectHandler(target.URL+path, status).ServeHTTP)
+			_, text, err := post(t, DefaultConfig, from.URL+"/api/v1/write")
+			if follows {
+				require.NoError(t, err, path)
+				require.Equal(t, "POST body ", text, path)
+				continue
+			}
+			require.ErrorIs(t, err, ErrIntercepted, path)
+			named, _, _ := strings.Cut(target.Listener.Addr().String()+path, "?")
+			require.ErrorContains(t, err, named)
+			require.NotContains(t, err.Error(), "hush")
+		}
+	}
+}
+
+func TestPagesAreNoAcknowledgement(t *testing.T) {
+	for _, c := range []struct {
+		kind, body string
+		isPage     bool
+	}{
+		{"text/html; charset=utf-8", "<!DOCTYPE html><title>Sign in</title>", true},
+		{"text/html", "\ufeffPlease <a href=/login>sign in</a>", true},
+		{"application/xhtml+xml", `<?xml version="1.0"?><html/>`, true},
+		{"text/plain", "\n<HTML><body>", true},
+		{"text/html", "", false},
+		{"text/html", "OK", false},
+		{"text/html", `{"line":"<b>"}`, false},
+		{"application/json", strings.Repeat(" ", 5000) + "{}", false},
+	} {
+		target := server(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", c.kind)
+			_, _ = io.WriteString(w, c.body)
+		})
+		_, text, err := post(t, DefaultConfig, target.URL)
+		if c.isPage {
+			require.ErrorIs(t, err, ErrIntercepted, c.body)
+			continue
+		}
+		require.NoError(t, err, c.body)
+		require.Equal(t, c.body, text)
+	}
 }
 
 // Credentials of each kind are sent after a redirect to the same host, and not to another one.

@@ -14,6 +14,9 @@ var reserved = []string{
 	"X-Amz-Date", "X-Amz-Security-Token", "X-Prometheus-Remote-Read-Version", "X-Prometheus-Remote-Write-Version",
 }
 
+// public are the headers that hold no secret, and that another host needs to give the same answer.
+var public = []string{"Accept", "Traceparent", "X-Loki-Response-Encoding-Flags", "X-Query-Tags", "X-Scope-Orgid"}
+
 // SetHeaders sets the configured headers of a request, without the reserved ones.
 func SetHeaders(req *http.Request, configured map[string]string) {
 	for name, value := range configured {
@@ -43,7 +46,7 @@ func isReserved(name string) bool {
 func withoutConfigured(req *http.Request) *http.Request {
 	out := req.Clone(req.Context())
 	maps.DeleteFunc(out.Header, func(name string, _ []string) bool {
-		return !isReserved(name) && name != "X-Scope-Orgid" && name != "Traceparent"
+		return !isReserved(name) && !slices.Contains(public, name)
 	})
 	return out
 }

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/httpclient"
 )
 
 // lossMemory is how long dropped alerts are reported although other alerts arrive. An alert that still matters is sent
@@ -48,7 +50,7 @@ var errCutOff = errors.New("the connection is closed on a large request")
 // isCutOff reports whether a request has ended without an answer before its timeout.
 func isCutOff(err error) bool {
 	var request *url.Error
-	return errors.As(err, &request) && !request.Timeout()
+	return errors.As(err, &request) && !request.Timeout() && !errors.Is(err, httpclient.ErrIntercepted)
 }
 
 // isTooLarge reports whether a request was refused for its size.
@@ -72,6 +74,8 @@ func reasonOf(err error) string {
 		return strings.TrimSpace(fmt.Sprintf("status %d %s", status.code, http.StatusText(status.code)))
 	case errors.Is(err, errCutOff):
 		return errCutOff.Error()
+	case errors.Is(err, httpclient.ErrIntercepted):
+		return "the answer is a redirect or a web page"
 	case errors.As(err, &lookup):
 		return unresolved
 	case errors.As(err, &certificate):

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"logstore/internal/backoff"
+	"logstore/internal/httpclient"
 	"logstore/internal/redact"
 	"logstore/pkg/logql/searchexpr"
 )
@@ -132,7 +133,7 @@ func (c *Client) transports() error {
 		}
 		t.Proxy = http.ProxyURL(proxy)
 	}
-	c.http = &http.Client{Transport: t}
+	c.http = httpclient.New(t)
 	plain := t.Clone()
 	plain.ForceAttemptHTTP2 = false
 	plain.TLSNextProto = map[string]func(string, *tls.Conn) http.RoundTripper{}

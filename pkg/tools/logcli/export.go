@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"logstore/internal/httpclient"
 	"logstore/pkg/tools/client"
 )
 
@@ -52,7 +53,8 @@ func (x *exporter) page(
 		return nil, false, err
 	case delivered:
 		// The next export is likely to make progress, too.
-	case client.Temporary(err) && !errors.Is(err, context.DeadlineExceeded):
+	case client.Temporary(err) && !errors.Is(err, context.DeadlineExceeded) &&
+		!errors.Is(err, httpclient.ErrIntercepted):
 		x.skip, x.backoff = x.backoff, 2*x.backoff+1
 	default:
 		// This includes a gateway that buffers whole responses, where each attempt would wait for the timeout.
