@@ -142,7 +142,8 @@ func (n listedName) key() string {
 
 func (a azure) page(body []byte, l objstore.PageRequest) (objstore.Page, error) {
 	var answer struct {
-		Blobs struct {
+		XMLName xml.Name `xml:"EnumerationResults"` // Other XML must not pass for an empty listing.
+		Blobs   struct {
 			Blob []struct {
 				Name       listedName
 				Properties struct {

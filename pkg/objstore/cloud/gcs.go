@@ -110,12 +110,19 @@ func (g gcs) stamped(header http.Header) (checksumMeta, bool) {
 
 func (g gcs) page(body []byte, l objstore.PageRequest) (objstore.Page, error) {
 	var answer struct {
+		Kind          string
 		NextPageToken string
 		Prefixes      []string
 		Items         []gcsObject
 	}
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return objstore.Page{}, err
+	}
+	// Google leaves out all members of an empty listing.
+	isListing := answer.Items != nil || answer.Prefixes != nil || answer.NextPageToken != "" ||
+		answer.Kind == "storage#objects" || strings.Join(strings.Fields(string(body)), "") == "{}"
+	if !isListing {
+		return objstore.Page{}, errNoListing
 	}
 	p := objstore.Page{Next: answer.NextPageToken}
 	if l.Dirs {

@@ -1,17 +1,21 @@
 package cloud
 
 import (
+	"bytes"
 	"context"
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"logstore/pkg/objstore"
 )
@@ -36,7 +40,7 @@ func (b *s3Bucket) ListPage(ctx context.Context, l objstore.PageRequest) (objsto
 	}
 	page, err := b.readPage(ctx, l, func(attempt context.Context, encoding types.EncodingType) (listed, error) {
 		in.EncodingType = encoding
-		out, err := b.client.ListObjectsV2(attempt, in, b.home.option)
+		out, err := b.client.ListObjectsV2(attempt, in, b.home.option, requireListing)
 		if err != nil {
 			return listed{}, b.failed(ctx, attempt, err)
 		}
@@ -49,6 +53,31 @@ func (b *s3Bucket) ListPage(ctx context.Context, l objstore.PageRequest) (objsto
 		}
 	}
 	return page, err
+}
+
+var (
+	errNoListing = errors.New("the response is not a listing: check the endpoint, and any proxy in front of it")
+	// listingRoot matches ListBucketResult, and the names that some compatible servers give that element.
+	listingRoot = regexp.MustCompile(`<(\w+:)?List(Bucket|Objects)`)
+)
+
+// requireListing makes a request fail unless its response is a listing. The SDK takes an empty body, or any other XML,
+// for an empty bucket.
+func requireListing(o *s3.Options) {
+	client := o.HTTPClient
+	o.HTTPClient = smithyhttp.ClientDoFunc(func(req *http.Request) (*http.Response, error) {
+		resp, err := client.Do(req)
+		if err != nil || resp.StatusCode/100 != 2 {
+			return resp, err
+		}
+		defer resp.Body.Close()
+		body, err := readBody(resp.Body, resp.ContentLength)
+		if err == nil && !listingRoot.Match(body) {
+			err = errNoListing
+		}
+		resp.Body = io.NopCloser(bytes.NewReader(body))
+		return resp, err
+	})
 }
 
 // readPage requests a page with list. XML cannot hold a key with a control character, so a malformed page is requested
@@ -89,7 +118,7 @@ func (b *s3Bucket) listFirst(ctx context.Context, l objstore.PageRequest, after 
 	}
 	return b.readPage(ctx, l, func(attempt context.Context, encoding types.EncodingType) (listed, error) {
 		in.EncodingType = encoding
-		out, err := b.client.ListObjects(attempt, in, b.home.option)
+		out, err := b.client.ListObjects(attempt, in, b.home.option, requireListing)
 		if err != nil {
 			return listed{}, b.failed(ctx, attempt, err)
 		}
