@@ -94,30 +94,39 @@ func (q *Querier) findDrafted(ctx context.Context, draft deletes.Request, asked 
 		}
 		out.Spared = max(all-out.Lines, 0)
 	}
-	if out.Lines == 0 {
-		return out, nil
-	}
 
-	end := draft.Last + 1 // The end belongs to a delete request, but not to a log query.
-	res, err := run.Run(ctx, q.sourceOf(ids), engine.LogRequest{
-		Query:      engine.Query{Expr: stored, Start: draft.First, End: end},
-		Direction:  model.Backward,
-		Limit:      maxDraftExamples,
-		Categorize: true,
-	}, lim)
+	newest := func(query string, limit int) (engine.Streams, error) {
+		req := engine.LogRequest{Direction: model.Backward, Limit: limit, Categorize: true}
+		// The end belongs to a delete request, but not to a log query.
+		req.Query = engine.Query{Text: query, Start: draft.First, End: draft.Last + 1}
+		if err := req.Parse(); err != nil {
+			return nil, err
+		}
+		res, err := run.Run(ctx, q.sourceOf(ids), req, lim)
+		streams, _ := res.Value.(engine.Streams)
+		return streams, err
+	}
+	var examples engine.Streams
+	if out.Lines > 0 {
+		examples, err = newest(draft.Query, maxDraftExamples)
+	}
 	if err != nil {
 		return out, fmt.Errorf("cannot read example lines for the delete request preview: %w", err)
 	}
-	out.Examples = draftedExamples(res.Value)
+	out.Examples = draftedExamples(examples)
 	if len(out.Examples) < int(min(out.Lines, maxDraftExamples)) && q.strictest(ids).MaxQueryLookback > 0 {
 		out.Warnings = []string{"lines before max_query_lookback are counted and would be deleted, but are not shown"}
+	}
+	for _, stage := range written.Stages {
+		if filter, ok := stage.(*syntax.LineFilter); ok {
+			out.Warnings = append(out.Warnings, metadataWarnings(written, filter, newest)...)
+		}
 	}
 	return out, nil
 }
 
 // draftedExamples returns the lines of a log query's result, oldest first.
-func draftedExamples(result engine.Value) (examples []DraftedLine) {
-	streams, _ := result.(engine.Streams)
+func draftedExamples(streams engine.Streams) (examples []DraftedLine) {
 	for _, s := range streams {
 		for _, e := range s.Entries {
 			examples = append(examples, DraftedLine{Timestamp: e.Timestamp, Stream: s.Labels, Line: e.Line})

@@ -195,7 +195,7 @@ func (p *parser) parseFunction() (SampleExpr, error) {
 }
 
 func hintForWord(word string) string {
-	return `to find lines with this word, write {app="..."} |= "` + clip(word) + `"`
+	return `to find lines with this word, write {app="..."} |= "` + word + `"`
 }
 
 func (p *parser) parseLabelReplace() (SampleExpr, error) {

@@ -3,6 +3,7 @@ package syntax
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,12 +36,17 @@ func parse(query string, budget *Budget) (Expr, error) {
 	if problem, ok := errors.AsType[*ParseError](err); ok && searchexpr.MentionsSubsearch(query) {
 		problem.Message, problem.Hint = searchexpr.NeedsRange,
 			"subsearches are not part of LogQL: run this query with logstore search"
+	} else if address := bareAddress.FindStringSubmatch(query); ok && address != nil {
+		problem.Hint = hintForWord(address[1]) // Its first token alone would select the lines of others, too.
 	}
 	if err != nil {
 		return nil, err
 	}
 	return expr, nil
 }
+
+// bareAddress matches a text without LogQL that begins with an email address, an IP address or a similar ID.
+var bareAddress = regexp.MustCompile(`^\s*([\pL\d_][\pL\d_.+%'-]{0,64}[@.:-][\pL\d_@.:/+-]{1,255})(\s[^{(]*)?$`)
 
 // ParseLog reads a query whose value is log entries.
 func ParseLog(query string) (*LogQuery, error) { return parseLog(query, &Budget{}) }
