@@ -101,6 +101,8 @@ func TestWritersNeedAnAcknowledgement(t *testing.T) {
 			direct.ok("rules", "set", "sending", rules)
 			direct.ok("rules", "set", "outdated", rules)
 			direct.pushAt(time.Now(), "first", "a backup needs a line")
+			harness.PostFlush(p.URL)
+			harness.WaitFlushed(t, p, time.Minute)
 			request := strings.TrimSpace(direct.ok("delete", "create", "-since=1h", `{app="mistaken"}`))
 			state := func() string {
 				return direct.ok("rules", "list") + direct.ok("delete", "list") + direct.ok("labels", "app")
