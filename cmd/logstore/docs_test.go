@@ -29,7 +29,8 @@ const commandLineHead = "# Command line\n\n" +
 	"| 0 | success, whether something was found or not |\n" +
 	"| 1 | failure |\n" +
 	"| 2 | the command line or the configuration is wrong |\n" +
-	"| 3 | success with findings: problems of a check, differences, lines that a store rejected, nothing found with `-fail-if-empty` |\n\n" +
+	"| 3 | success with findings: problems of a check, differences, lines that were rejected or may be missing, " +
+	"nothing found with `-fail-if-empty` |\n\n" +
 	"```sh\nexport LOKI_ADDR=http://localhost:3100\n" +
 	"echo 'level=info msg=\"it works\" took=12ms' | logstore push -label app=hello\n" +
 	"logstore query '{app=\"hello\"} | logfmt | took > 10ms'\n" +

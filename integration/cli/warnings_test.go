@@ -38,7 +38,7 @@ var readers = map[string][]string{
 		allApps, "-q " + allApps, countOfApps, "-C=1 done", "-part-path-prefix=out " + allApps,
 		"-parallel-max-workers=2 -parallel-duration=10m " + allApps,
 	},
-	"search":          {"done", "absent"},
+	"search":          {"done", "absent", "done | fields done", "done | stats count()"},
 	"instant-query":   {countOfApps},
 	"tail":            {allApps},
 	"labels":          {"", "app"},
@@ -120,10 +120,27 @@ func TestReadersWarnOfALostChunk(t *testing.T) {
 			require.Regexp(t, `(?s)mail.*shop|^app\n`, sh.ok(args...))
 		default:
 			r := sh.run(args...)
-			require.Zero(t, r.code, r.stderr)
+			require.Equal(t, cli.ExitFindings, r.code, r.stderr)
 			require.Regexp(t, "(?m)^Warning: .*"+lostLines, r.stderr)
 			require.Equal(t, 1, strings.Count(r.stderr, lostLines), r.stderr)
+
+			r = sh.run(append(args, "-query-tags=incomplete=ok")...)
+			require.Zero(t, r.code, r.stderr)
+			require.Contains(t, r.stderr, lostLines)
 		}
+	})
+
+	t.Run("fail-if-empty", func(t *testing.T) {
+		sh := newShell(t, "LOKI_ADDR="+p.URL)
+		require.Equal(t, cli.ExitFailure, sh.run("search", "-fail-if-empty", "done").code)
+		require.Equal(t, cli.ExitFailure, sh.run("search", "-fail-if-empty", "absent").code)
+		accepted := sh.run("search", "-fail-if-empty", "-query-tags=incomplete=ok", "absent")
+		require.Equal(t, cli.ExitFindings, accepted.code)
+	})
+	t.Run("only a note meets the lost chunk", func(t *testing.T) {
+		r := newShell(t, "LOKI_ADDR="+p.URL).run("query", "-since=1m", allApps+` |= "absent"`)
+		require.Contains(t, r.stderr, lostLines)
+		require.Zero(t, r.code, r.stderr)
 	})
 
 	agent, err := client.New(client.Config{Address: p.URL})

@@ -12,7 +12,9 @@ import (
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/search"
 )
 
 const pathExport = "/logstore/api/v1/export"
@@ -29,6 +31,8 @@ type exportOptions struct {
 	explain bool
 	// mayLackLines is set if the client reads the warnings.
 	mayLackLines bool
+	// fields, unless it is nil, makes a row of each entry.
+	fields *search.FieldList
 }
 
 // export streams all entries of a log query. Its status is sent before its outcome is known. So JSON lines end with a
@@ -80,9 +84,14 @@ func (a *API) export(w http.ResponseWriter, r *http.Request) error {
 func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportOptions, err error) {
 	in := a.params(r)
 	span := in.interval(defaultSince)
-	req = engine.LogRequest{Direction: in.direction(), Limit: in.int("limit", 0), Query: in.query()}
-	req.Start, req.End = span.Start, span.End
+	req = engine.LogRequest{Direction: in.direction(), Limit: in.int("limit", 0)}
 	_, req.Categorize = encodingFlags(r)
+	if r.Form.Has("q") {
+		opts.fields = in.fieldList(&req)
+	} else {
+		req.Query = in.query()
+	}
+	req.Start, req.End = span.Start, span.End
 	opts.explain, err = explains(r)
 	in.fail(err)
 	opts.labels, err = boolParam("labels", r.Form.Get("labels"), true)
@@ -107,13 +116,37 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 		in.fail(badRequest("format must be jsonl or text, not %q", truncate.Short(format)))
 	case incomplete != "" && incomplete != "ok":
 		in.fail(badRequest(`the parameter incomplete must be "ok" or omitted, not %q`, truncate.Short(incomplete)))
-	case opts.text && (incomplete != "" || opts.explain):
-		in.fail(badRequest("format=text cannot include warnings or an explanation: use format=jsonl"))
+	case opts.text && (incomplete != "" || opts.explain || opts.fields != nil):
+		in.fail(badRequest("format=text cannot include warnings, rows or an explanation: use format=jsonl"))
 	case opts.text && passesHTTP10(r):
 		in.fail(badRequest("over HTTP/1.0, text that is cut short would look complete: use format=jsonl, " +
 			"or HTTP/1.1 (in nginx: proxy_http_version 1.1)"))
 	}
 	return req, opts, in.err
+}
+
+// fieldList reads the search q, and makes req the request for its lines.
+func (p *params) fieldList(req *engine.LogRequest) *search.FieldList {
+	q, err := search.Parse(p.form.Get("q"))
+	if err != nil {
+		p.fail(err)
+		return nil
+	}
+	lines, err := syntax.ParseLog(q.LogQL()) // A search with a subsearch has no LogQL yet.
+	if err != nil || !q.StreamsFields() {
+		p.fail(badRequest("q must list lines with | fields, without a subsearch or a sort by a field: " +
+			"send other searches to /logstore/api/v1/search/table"))
+		return nil
+	}
+	list := q.In(p.zone()).FieldList(lines)
+	req.Text, req.Expr, req.Categorize, req.Limit = list.Lines.String(), list.Lines, true, q.LimitWithin(req.Limit)
+	if pipes := q.Pipes(); pipes.SortsByTime {
+		req.Direction = model.Forward
+		if pipes.Descending {
+			req.Direction = model.Backward
+		}
+	}
+	return list
 }
 
 // skipsBytes reports whether a request asks for a range of bytes that starts above zero. Ignoring the range is not

@@ -158,6 +158,12 @@ func (x *exportWriter) exportEntry(en *querier.ExportEntry) {
 	}
 	x.raw(`{"timestamp":"`)
 	x.buf = strconv.AppendInt(x.buf, en.Timestamp, 10)
+	if x.opts.fields != nil {
+		x.raw(`","row":`)
+		x.strings(x.opts.fields.Row(en.Labels, en.LogEntry).Group)
+		x.raw("}\n")
+		return
+	}
 	x.raw(`","line":`)
 	x.string(en.Line)
 	if x.opts.labels || en.Tied {

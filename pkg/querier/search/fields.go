@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/jsonscan"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
@@ -38,32 +40,62 @@ func picked[T any](all []T, indexes []int) []T {
 	return out
 }
 
-// listFields returns a row for each line.
-func (r *run) listFields() (Result, error) {
-	out, lines := Result{Rows: []Row{}}, r.lines
-	readers := make([]func(engine.LogStream) string, len(r.pipes.Fields))
-	for i, field := range r.pipes.Fields {
-		out.Columns = append(out.Columns, Column{Name: field.Name})
+// FieldList makes a row of each line, for a search that has the pipe fields and no table.
+type FieldList struct {
+	Columns []Column
+	// Lines selects the lines, and gives them the labels that Row reads.
+	Lines   *syntax.LogQuery
+	readers []func(engine.LogStream) string
+}
+
+// StreamsFields reports whether the search has a row for each line in the order of time, as an export delivers them.
+func (q *Query) StreamsFields() bool {
+	p := q.Pipes()
+	return p.Fields != nil && !p.IsTable() && (p.SortBy == "" || p.SortsByTime)
+}
+
+// LimitWithin returns the smaller of a limit of lines and that of the pipes. 0 means none.
+func (q *Query) LimitWithin(limit int) int {
+	return min(cmp.Or(limit, q.Pipes().Limit), cmp.Or(q.Pipes().Limit, limit))
+}
+
+// FieldList returns the list of the search's fields over the log query of its lines.
+func (q *Query) FieldList(lines *syntax.LogQuery) *FieldList {
+	fields := q.Pipes().Fields
+	l := &FieldList{Lines: lines, readers: make([]func(engine.LogStream) string, len(fields))}
+	for i, field := range fields {
+		l.Columns = append(l.Columns, Column{Name: field.Name})
 		switch {
 		case !field.Builtin:
-			lines, readers[i] = withWritten(lines, fmt.Sprint("__field_", i), field.Name)
+			l.Lines, l.readers[i] = withWritten(l.Lines, fmt.Sprint("__field_", i), field.Name)
 		case field.Name == searchexpr.TimeName:
-			out.Columns[i].Unit = UnitTime
-			readers[i] = func(line engine.LogStream) string { return r.parsed.zone.format(line.Entries[0].Timestamp) }
+			l.Columns[i].Unit = UnitTime
+			l.readers[i] = func(line engine.LogStream) string { return q.zone.format(line.Entries[0].Timestamp) }
 		default:
-			readers[i] = func(line engine.LogStream) string { return line.Entries[0].Line }
+			l.readers[i] = func(line engine.LogStream) string { return line.Entries[0].Line }
 		}
 	}
+	return l
+}
 
-	listed, err := r.listLines(lines)
-	for _, line := range listed.Lines {
-		cells := make([]string, len(readers))
-		for i, read := range readers {
-			cells[i] = read(line)
-		}
-		out.Rows = append(out.Rows, Row{Group: cells})
+// Row returns the row of an entry of Lines, whose labels must be categorized.
+func (l *FieldList) Row(stream labels.Labels, entry *engine.LogEntry) Row {
+	line := engine.LogStream{Labels: stream, Entries: []engine.LogEntry{*entry}}
+	cells := make([]string, len(l.readers))
+	for i, read := range l.readers {
+		cells[i] = read(line)
 	}
-	out.Cut = listed.Cut
+	return Row{Group: cells}
+}
+
+// listFields returns a row for each line.
+func (r *run) listFields() (Result, error) {
+	list := r.parsed.FieldList(r.lines)
+	listed, err := r.listLines(list.Lines)
+	out := Result{Columns: list.Columns, Rows: []Row{}, Cut: listed.Cut}
+	for _, line := range listed.Lines {
+		out.Rows = append(out.Rows, list.Row(line.Labels, &line.Entries[0]))
+	}
 	return out, err
 }
 

@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 
 	"logstore/pkg/ruler/rules"
 )
@@ -15,6 +16,11 @@ func (c *Client) OnWarning(observe func(warning string)) *Client {
 		observe(warning)
 	}
 	return &observed
+}
+
+// AcceptsIncomplete reports whether the user takes results that may lack lines, by the query tag for that.
+func (c *Client) AcceptsIncomplete() bool {
+	return strings.Contains(c.cfg.Headers.Get("X-Query-Tags"), "incomplete=ok")
 }
 
 // readWarnings returns the warnings in the body of any route: the comments before YAML, or the member "warnings" of

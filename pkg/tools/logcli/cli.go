@@ -2,9 +2,12 @@ package logcli
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"strings"
+	"sync/atomic"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -23,6 +26,10 @@ const connectHelp = client.FlagsHelp
 type conn struct {
 	flags client.Flags
 	quiet bool
+	// failIfEmpty reserves the exit code 3 for an empty result.
+	failIfEmpty bool
+	// incomplete is set once the result is known to lack lines or rows.
+	incomplete atomic.Bool
 }
 
 func (c *conn) register(set *flag.FlagSet) {
@@ -33,14 +40,31 @@ func (c *conn) register(set *flag.FlagSet) {
 // runner is the work of a command that has a client.
 type runner func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error
 
-// run returns the Run function of a command: it opens the client, and adds advice to errors.
+// run returns the Run function of a command: it opens the client, and adds advice to errors. It alone turns an
+// incomplete result into an exit code.
 func (c *conn) run(do runner) func(context.Context, *cli.IO, []string) error {
 	return func(ctx context.Context, io *cli.IO, args []string) error {
 		cl, err := c.open(io)
 		if err != nil {
 			return err
 		}
-		return client.Advise(do(ctx, io, cl, args))
+		c.incomplete.Store(false)
+		err = do(ctx, io, cl.OnWarning(func(warning string) {
+			if completeness.MissesLines(warning) {
+				c.incomplete.Store(true)
+			}
+		}), args)
+
+		const problem = "the result may be incomplete; to accept that, add -query-tags=incomplete=ok"
+		// A tail ends with a signal, and has no result.
+		finished := ctx.Err() == nil && (err == nil || errors.Is(err, cli.ErrFindings))
+		switch {
+		case !finished || !c.incomplete.Load() || cl.AcceptsIncomplete():
+			return client.Advise(err)
+		case c.failIfEmpty:
+			return errors.New(problem)
+		}
+		return cli.Findings(nil, 1, problem)
 	}
 }
 

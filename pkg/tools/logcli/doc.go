@@ -17,6 +17,6 @@
 //     later.
 //   - printer: writes entries as text, raw lines or JSON.
 //
-// Exit codes: 0, success, whether something was found or not. 1, it failed. 2, the command line is bad. 3, nothing
-// was found and -fail-if-empty was given.
+// Exit codes: 0, success, whether something was found or not. 1, it failed. 2, the command line is bad. 3, lines
+// may be missing. With -fail-if-empty that gives 1, and 3 means that nothing was found.
 package logcli

@@ -38,7 +38,7 @@ func (q *query) pager(cl *client.Client, r client.Range, all *stats) *pager {
 		batch:     q.batch,
 		stats:     all,
 		exports:   r.Interval == 0,
-		linesOnly: q.mode == modeRaw && !q.context.wanted(),
+		linesOnly: q.mode == modeRaw && !r.Categorize,
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -133,14 +134,21 @@ type printer struct {
 	notedCuts bool
 	// resources has what the rows so far have shown of each stream.
 	resources map[string]resources
+	// fields, unless it is nil, makes a row of a table of each entry.
+	fields *search.FieldList
+	// widths has the widths of the table's columns so far. It is nil until their names are written.
+	widths []int
 }
 
 // page writes entries in their order.
 func (p *printer) page(entries []client.Entry) error {
+	p.count += len(entries)
+	if p.fields != nil {
+		return p.fieldRows(entries)
+	}
 	if len(entries) == 0 {
 		return nil
 	}
-	p.count += len(entries)
 	if p.rows {
 		entries = p.asRows(entries)
 	} else if p.searched != nil && p.mode != modeRaw && p.mode != modeExport && p.matches == nil {

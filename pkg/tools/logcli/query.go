@@ -227,7 +227,7 @@ func isMetric(expr syntax.Expr) bool {
 }
 
 func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r client.Range, p *printer) error {
-	if p.mode == modeTable {
+	if p.mode == modeTable && p.fields == nil {
 		return cli.Usagef("-output=table is only for metric queries")
 	}
 	q.listsLines = true

@@ -17,7 +17,6 @@ const jsonHelp = "write JSON; in a command with -output, the same as -output=jso
 type reading struct {
 	conn
 	RangeFlags
-	failIfEmpty bool
 	// command is the command line that takes a search as its next argument.
 	command string
 
@@ -51,7 +50,8 @@ func (r *reading) registerConn(set *flag.FlagSet) {
 }
 
 func (r *reading) registerFailure(set *flag.FlagSet) {
-	set.BoolVar(&r.failIfEmpty, "fail-if-empty", false, "exit with code 3 if nothing is found")
+	set.BoolVar(&r.failIfEmpty, "fail-if-empty", false,
+		"exit with code 3 if nothing is found, and 1 if lines may be missing")
 }
 
 // over returns the Run function of a command with the time range of the flags.
@@ -89,6 +89,7 @@ func (r *reading) writeNotes(ctx context.Context, io *cli.IO, cl *client.Client)
 	if r.quiet || ctx.Err() != nil || !r.subject.inStore {
 		return
 	}
+	defer r.incomplete.Store(r.incomplete.Load()) // The warnings of these lookups are not about the result.
 	r.noteZoneOfRange(io, time.Now())
 	located := r.empty && r.noteEmpty(ctx, io, cl)
 	r.noteArgument(ctx, io, cl, located)

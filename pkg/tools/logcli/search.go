@@ -31,7 +31,7 @@ with a minus, put -- before it.
 
 The pipes stats, top and histogram make a table, and where, sort and limit work on its rows. A terminal and
 -output=table show rounded values with units. -json, -output=csv and -output=raw keep all digits. The default of
--limit does not apply to tables.
+-limit does not apply to tables, nor to the rows of fields.
 
   logstore search 'service:api | stats count() as n, share(level>=error) as failed by customer | where n>=100'
   logstore search 'service:proxy | histogram duration'

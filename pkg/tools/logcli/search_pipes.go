@@ -7,6 +7,7 @@ import (
 	"flag"
 
 	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
@@ -43,15 +44,47 @@ func (q *query) pipes(
 		return "", true, cli.Usagef("-part-path-prefix cannot be used with pipes")
 	case !pipes.HasRows() && pipes.SortBy == "":
 		// The first lines are listed page by page, so that there may be any number of them.
-		q.limit = min(cmp.Or(q.givenLimit(), pipes.Limit), pipes.Limit)
+		q.limit = parsed.LimitWithin(q.givenLimit())
 		q.asSearch, q.limitIsPipe = true, q.limit == pipes.Limit
 		return parsed.WithoutPipes(), false, nil
 	case q.context.wanted() || q.explain || q.stats || q.interval != 0 || q.step != 0:
 		return "", true, cli.Usagef("-A, -B, -C, -explain, -stats, -interval and -step cannot be used with " +
 			"pipes that sort or produce a table: run the search without these flags to see its LogQL, then use " +
 			"them with that query")
+	case parsed.StreamsFields():
+		return "", true, q.listFields(ctx, io, cl, text, parsed)
 	}
 	return "", true, q.piped(ctx, io, cl, text, &pipes)
+}
+
+// listFields writes a row for each line. It fetches them page by page like any lines, so there may be any number.
+func (q *query) listFields(ctx context.Context, io *cli.IO, cl *client.Client, text string, s *search.Query) error {
+	q.writesTable = true
+	p, err := q.linePrinter(io)
+	if err != nil {
+		return err
+	}
+	logQL, err := q.linesOf(ctx, io, cl, s.WithoutPipes())
+	if err != nil {
+		return err
+	}
+	lines, err := syntax.ParseLog(cmp.Or(s.LogQL(), logQL)) // Only the store can resolve a subsearch.
+	if err != nil {
+		return err
+	}
+	// The notes also reveal a misspelled field.
+	q.subject.search, q.subject.advice = text, cmp.Or(q.subject.advice, &client.Translation{})
+	zone, _ := search.ParseZone(search.OffsetsOf(p.location, q.span.Start, q.span.End)) // Offsets are always valid.
+	p.fields = s.In(zone).FieldList(lines)
+
+	q.limit = s.LimitWithin(q.givenLimit())
+	q.limitIsPipe = q.limit == s.Pipes().Limit
+	if pipes := s.Pipes(); pipes.SortsByTime {
+		q.forward = !pipes.Descending
+	}
+	r := q.rangeOf(p.fields.Lines.String())
+	r.Categorize = true
+	return q.logs(ctx, io, cl, r, p)
 }
 
 func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text string, pipes *searchexpr.Pipes) error {
@@ -94,7 +127,9 @@ func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text s
 	if err != nil {
 		return err
 	}
-	if result.Cut && len(result.Rows)+len(result.Entries) == r.Limit && !q.quiet {
+	if result.Cut && len(result.Rows)+len(result.Entries) != r.Limit {
+		q.incomplete.Store(true) // A limit of the store has cut the result, and a warning names it.
+	} else if result.Cut && !q.quiet {
 		io.Notef("stopped at -limit=%d, and there are more results; -limit=0 writes all", r.Limit)
 	}
 	return q.check(found)

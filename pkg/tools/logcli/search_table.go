@@ -9,22 +9,50 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/jsonscan"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
-// searchTable writes the table of a search. Only a person gets rounded figures with units.
+// fieldRows writes the rows of some categorized entries.
+func (p *printer) fieldRows(entries []client.Entry) error {
+	table := &search.Result{Columns: p.fields.Columns}
+	for _, e := range entries {
+		table.Rows = append(table.Rows, p.fields.Row(labels.FromMap(e.Labels), &engine.LogEntry{
+			Timestamp: e.Timestamp,
+			Line:      e.Line,
+			Metadata:  labels.FromMap(e.Metadata),
+			Parsed:    labels.FromMap(e.Parsed),
+		}))
+	}
+	return p.searchTable(table, false)
+}
+
+// beginTable returns the index of the first record to write: only the first page of a table has the names.
+func (p *printer) beginTable(table *search.Result) int {
+	if p.widths != nil {
+		return 1
+	}
+	p.widths = make([]int, len(table.Columns))
+	return 0
+}
+
+// searchTable writes the table of a search, or its next page. Only a person gets rounded figures with units.
 func (p *printer) searchTable(table *search.Result, bars bool) error {
 	switch p.mode {
 	case modeJSONL, modeExport:
 		p.rowObjects(table)
 	case modeCSV:
 		w := csv.NewWriter(p.out)
-		for i, cells := range exactCells(table, asText) {
+		first := p.beginTable(table)
+		for i, cells := range exactCells(table, asText)[first:] {
 			if slices.Equal(cells, []string{""}) { // Readers would skip an empty line.
 				w.Flush()
-				p.line(emptyRecord(table.Rows[i-1]))
+				p.line(emptyRecord(table.Rows[first+i-1]))
 			} else if err := w.Write(cells); err != nil {
 				return err
 			}
@@ -122,20 +150,20 @@ func (p *printer) aligned(table *search.Result, forReading, bars bool) {
 	}
 	// One long value must not push the figures of all rows off the screen.
 	const widest, longestBar = 80, 40
-	widths := make([]int, len(table.Columns))
+	records = records[p.beginTable(table):]
 	for _, cells := range records {
 		for k := range cells {
 			if cells[k] == "" && isText[k] {
 				cells[k] = "(none)" // Access logs have a dash as a value.
 			}
 			cells[k] = cell(cells[k])
-			widths[k] = max(widths[k], min(widest, cli.Width(cells[k])))
+			p.widths[k] = max(p.widths[k], min(widest, cli.Width(cells[k])))
 		}
 	}
 
 	for i, cells := range records {
 		for k, text := range cells {
-			padding := strings.Repeat(" ", max(0, widths[k]-cli.Width(text)))
+			padding := strings.Repeat(" ", max(0, p.widths[k]-cli.Width(text)))
 			if cells[k] = padding + text; isText[k] {
 				cells[k] = text + padding
 			}

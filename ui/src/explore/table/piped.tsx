@@ -20,12 +20,15 @@ import {
 import { hasSubsearch, type Search, withPipes } from '../../search/refine';
 import { nameText } from '../../search/write';
 import { plural } from '../../units';
+import { zoneOffsets } from '../../zone';
 import type { Asked } from '../asked';
 import { figures as functions } from '../charts/figures';
 import { unitNamed } from '../charts/measure';
 import { type Field, isGroup, isNumber, pipeName, reading } from '../fields/catalogue';
 import { conversion } from '../fields/clicks';
 import { FieldPick, fieldOptions } from '../fields/fieldpick';
+import { allLines } from '../lines/export';
+import { spanOf } from '../lines/pages';
 import { Pick } from '../pick';
 import type { Shown } from '../shown';
 import { Grid, type Head, saveTable } from './grid';
@@ -91,17 +94,35 @@ export function PipedTable({ shown, edited, stale, fields, run }: Props) {
     const ofHistogram = [`histogram ${nameText(histogram ?? '')}`, ...next.map((step) => step.text)].join(' | ');
     run(histogram ? withPipes(search.terms, ofHistogram) : withStats(edited, { steps: next }));
   };
+  // allRows exports the rows of a list in the order of time, since the route of tables returns only so many.
+  const allRows = async () => {
+    const { resolved, sort_by, descending, limit = Infinity } = search.pipes!;
+    const direction = sort_by ? (descending ? 'backward' : 'forward') : shown.direction;
+    const { start, end } = shown;
+    const span = { ...spanOf(start, end, direction), q: resolved ?? search.text, tz: zoneOffsets(start, end) };
+    const all = { rows: [] as Cell[][], warnings: [] as string[], cut: false };
+    const [{ hash }, job] = [location, new AbortController()];
+    for await (const part of allLines(search.logql, span, [], job.signal, rows.length)) {
+      if (location.hash !== hash) break;
+      all.warnings.push(...part.warnings);
+      for (const { meta } of part.entries as { meta: { row?: Cell[] } }[]) {
+        if (!meta.row) return table(); // The store or its gateway cannot export rows.
+        if (all.rows.length < limit) all.rows.push(meta.row);
+      }
+    }
+    job.abort();
+    return all;
+  };
+  const table = () => searchTable({ q: search.text, direction: shown.direction }, shown);
+  const byTime = isList && (search.pipes!.sort_by ?? '_time') === '_time';
   const download = () =>
-    finish(
-      cut ? searchTable({ q: search.text, direction: shown.direction }, shown) : Promise.resolve(shown.table!),
-      (all) => {
-        saveTable(heads, all.rows, all.cut || all.warnings.length > 0);
-        if (all.cut)
-          setStatus({
-            error: `The file contains only the first ${plural(all.rows.length, 'row')}. Narrow the search or the time range.`,
-          });
-      },
-    );
+    finish(!cut ? Promise.resolve(shown.table!) : byTime ? allRows() : table(), (all) => {
+      saveTable(heads, all.rows, all.cut || all.warnings.length > 0);
+      if (all.cut)
+        setStatus({
+          error: `The file contains only the first ${plural(all.rows.length, 'row')}. Narrow the search or the time range.`,
+        });
+    });
   // A number may name a thing or measure it, so the values of one field and its statistics lead to each other.
   const [field, ...others] = new Set([
     ...by.map(groupText),
