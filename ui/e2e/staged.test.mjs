@@ -135,7 +135,10 @@ test('fields lists lines as a table, says that it is cut, and chooses columns', 
   await begin(`${printer} | fields user, pages, _time, _msg`);
   await page.getByText('Showing only the first 200 lines.').waitFor();
   assert.deepEqual(await look(page, 'staged-fields'), []);
+  // Only the export has more rows than max_entries_limit_per_query.
+  await page.route('**/search/table?*', (route) => route.abort());
   const [file] = await Promise.all([page.waitForEvent('download'), button('CSV').click()]);
+  await page.unroute('**/search/table?*');
   const lines = readFileSync(await file.path(), 'utf8')
     .trim()
     .split('\n');
