@@ -120,6 +120,9 @@ func rotateUnderRequests(t *testing.T, rotate func()) {
 	b := odd(t, withoutKeys, func(w http.ResponseWriter, r *http.Request) {
 		assert.False(t, r.URL.Query().Has("prefix") && !r.URL.Query().Has("list-type"), "a listing of version 1")
 		if strings.Contains(r.Header.Get("Authorization"), "Credential=SECOND/") {
+			if r.URL.Query().Has("list-type") {
+				_, _ = w.Write([]byte("<ListBucketResult/>"))
+			}
 			return
 		}
 		if arrived.Add(1) == int64(len(refusals)*len(requests)) {
