@@ -341,6 +341,10 @@ func extractStage(st *syntax.Extract, columns *Columnar) stage {
 // firstValue returns the value by which an entry is grouped under a name. It is valid until the next entry.
 func (e *entryReader) firstValue(name *searchexpr.Name, part logline.Part) (value string, known bool) {
 	if label := e.stageLabel(name); label != "" {
+		if name.Kind == searchexpr.Level && !logline.ReadStoredLevel(raw(label)).Of(e.line).IsError() &&
+			e.failed() == yes {
+			return logline.Error.String(), true
+		}
 		return label, true
 	}
 	switch name.Kind {
@@ -363,10 +367,19 @@ func (e *entryReader) firstValue(name *searchexpr.Name, part logline.Part) (valu
 	if !known || (e.columns != nil && stored.NeedsLine()) {
 		return "", false
 	}
-	level := stored.Of(e.line).Class()
+	level, present := stored.Of(e.line).Class(), no
+	if name.Kind == searchexpr.Level { // A term also finds the entry by its own values, so the most severe one counts.
+		present = e.values(name, part, false, func(v fieldValue) bool {
+			own := logline.LevelOfName(raw(v.text)).Class()
+			if own != logline.Unknown && (own > level || level == logline.Unknown) {
+				level = own
+			}
+			return true
+		})
+	}
 	failed := e.failed()
 	if failed == yes && !level.IsError() {
 		level = logline.Error
 	}
-	return level.String(), failed != maybe
+	return level.String(), failed != maybe && present != maybe
 }

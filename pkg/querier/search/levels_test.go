@@ -61,3 +61,35 @@ func TestInvalidComparisonsOfLevels(t *testing.T) {
 		require.ErrorContains(t, err, want, text)
 	}
 }
+
+func TestGroupOfALineIsItsMostSevereLevel(t *testing.T) {
+	for _, opts := range storages {
+		for _, c := range []struct{ line, stored, attribute, want string }{
+			{`{"level":"error","msg":"a"}`, "info", "", "error"},
+			{`{"level":"debug","msg":"a"}`, "warn", "", "warn"},
+			{`{"level":["warn","FATAL"]}`, "error", "", "critical"},
+			{`{"level":"50"}`, "info", "", "info"},
+			{`level=WARNING msg=a`, "unknown", "", "warn"},
+			{`told level=fatal in prose, and more`, "info", "", "info"},
+			{`plain`, "info", "error", "error"},
+			{`{"level":"warn","method":"GET","path":"/","status":502}`, "info", "", "error"},
+		} {
+			s := newStore(t, opts)
+			for range 40 {
+				metadata := []string{detectedLevel, c.stored}
+				if c.attribute != "" {
+					metadata = append(metadata, "level", c.attribute)
+				}
+				s.add(serviceStream("a"), c.line, metadata...)
+			}
+			rows := s.table("* | stats count() by level").Rows
+			require.Len(t, rows, 1, c.line)
+			assert.Equal(t, []string{c.want}, rows[0].Group, c.line)
+			assert.Len(t, s.find(s.translate("level:"+c.want).LogQL), 40, c.line)
+		}
+
+		s := newStore(t, opts)
+		s.add(serviceStream("a"), `{"level":"info","method":"GET","path":"/","status":502}`)
+		assert.Equal(t, []string{"error"}, s.table("* | json | stats count() by level").Rows[0].Group)
+	}
+}
