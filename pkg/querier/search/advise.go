@@ -96,7 +96,7 @@ func (a *adviser) advisePart(p part, taken ...string) {
 		a.interval.Start = a.startOfPage(lines)
 	}
 	if a.interval.Start < a.interval.End {
-		for _, note := range a.failedComparisons(lines) {
+		for _, note := range a.failedComparisons(lines, p.hasPipes()) {
 			a.note("%s", note)
 		}
 	}

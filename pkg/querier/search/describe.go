@@ -98,13 +98,13 @@ func (q *Query) Describe(
 	d.Count = figures[len(figures)-1].query.String()
 
 	l := &lookups{ctx: querier.WithInternalQueries(ctx, ""), querier: store, interval: interval}
-	units := map[string]string{}
+	units, ungrouped := map[string]string{}, p
+	ungrouped.pipes = searchexpr.Pipes{Written: p.pipes.Written}
 	for i, column := range columns[len(p.pipes.By):] {
 		f := figures[i]
 		described := DescribedFigure{Column: column, Text: f.Text}
 		if f.ReadsNumbers() {
-			lines, err := q.linesIn(&part{selector: p.selector, nodes: p.nodes, filters: p.filters},
-				&searchexpr.Column{Func: searchexpr.Count, Field: f.Field, If: f.If})
+			lines, err := q.linesIn(&ungrouped, &searchexpr.Column{Func: searchexpr.Count, Field: f.Field, If: f.If})
 			if err != nil {
 				return nil, err
 			}

@@ -2,6 +2,7 @@ package search
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,11 +16,57 @@ import (
 	"logstore/pkg/querier"
 )
 
-// A label filter keeps a line whose value it cannot read as a number, and gives it an error. Tables and the rules that
-// are made of searches drop that error, so only the notes of this file reveal such lines.
+// A label filter keeps a line whose value it cannot read as a number, and gives it an error. Before pipes, guards make
+// such a comparison false. A rule of a log query drops the error. In both cases only a note reveals these lines.
 
-// failedComparisons returns a note for each comparison that has failed on a line which a query selects.
-func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
+// guardComparisons returns a query in which a comparison is false for a value that it cannot read. The guards are plain
+// LogQL, so a rule keeps its meaning in every release.
+func guardComparisons(query *syntax.LogQuery) *syntax.LogQuery {
+	readsErrors := func(stage syntax.Stage) bool { return strings.Contains(stage.String(), "__error") }
+	out := &syntax.LogQuery{Matchers: query.Matchers}
+	for i, stage := range query.Stages {
+		switch f, _ := stage.(*syntax.LabelFilterStage); {
+		case !compares(stage) || filtersErrors(query.Stages[i:]):
+			out.Stages = append(out.Stages, stage)
+		case filtersIn[*syntax.OrFilter](f.Filter) == nil && !slices.ContainsFunc(query.Stages[i:], readsErrors):
+			out = withStages(engine.DropErrors(out), stage, labelIs(labels.MatchEqual, errorLabel, ""))
+		default: // A line with an error may still be wanted, so this slower guard lets no error arise.
+			out.Stages = append(out.Stages, &syntax.LabelFilterStage{Filter: onlyReadable(f.Filter)})
+		}
+	}
+	return out
+}
+
+const digits = `([0-9]+[.]?[0-9]*|[.][0-9]+)`
+
+// readable has the values that each conversion of a comparison can read.
+var readable = map[string]string{
+	"":         `(?i)[-+]?(` + digits + `(e[-+]?[0-9]+)?|inf)`,
+	"duration": `[-+]?(0|(` + digits + `([nuµμm]?s|m|h))+)`,
+	"bytes":    `(?i)([0-9]+,)*` + digits + ` *([kmgtpe]i?)?b? *`,
+}
+
+// onlyReadable puts a test of the value's form before each comparison of a filter.
+func onlyReadable(filter syntax.LabelFilter) syntax.LabelFilter {
+	switch f := filter.(type) {
+	case *syntax.AndFilter:
+		return &syntax.AndFilter{Left: onlyReadable(f.Left), Right: onlyReadable(f.Right)}
+	case *syntax.OrFilter:
+		return &syntax.OrFilter{Left: onlyReadable(f.Left), Right: onlyReadable(f.Right)}
+	case *syntax.NumberFilter:
+		form := labels.MustNewMatcher(labels.MatchRegexp, f.Name, readable[f.Conversion])
+		return &syntax.AndFilter{Left: &syntax.StringFilter{Matcher: form}, Right: f}
+	}
+	return filter
+}
+
+// guards matches both guards in a printed query. Its groups have the filters as they were written.
+var guards = regexp.MustCompile(`(?:\| drop __error__, ?__error_details__ )?(\| [^|]*[<=>]-?\d[^|]*) \| __error__=""` +
+	`|\( \w+=~"[^"]*\[0-9\][^"]*" , (\S+) \)`)
+
+// failedComparisons returns a note for each comparison that has failed on a line which a query selects. guarded says
+// that the user's results are those of guardComparisons.
+func (l *lookups) failedComparisons(query *syntax.LogQuery, guarded bool) (notes []string) {
 	for i, stage := range query.Stages {
 		filter, ok := stage.(*syntax.LabelFilterStage)
 		if !ok || filtersErrors(query.Stages[i:]) {
@@ -36,7 +83,7 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery) (notes []string) {
 			// The rest of the filter may decide without the comparison, and later stages may remove the lines.
 			selected := withStages(failingAt(unreadable, filter), query.Stages[i+1:]...)
 			if len(sample) > 0 && len(l.newest(selected, 1)) > 0 {
-				notes = append(notes, comparisonNote(c, filter, sample[0].Labels.Get(c.Name)))
+				notes = append(notes, comparisonNote(c, filter, sample[0].Labels.Get(c.Name), guarded))
 			}
 		}
 	}
@@ -55,10 +102,6 @@ func listsNewestLines(p *searchexpr.Pipes) bool {
 // startOfPage returns the time from which a query with a comparison has its first page of lines, or the end of the time
 // range if that page shows that no comparison has failed.
 func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
-	compares := func(stage syntax.Stage) bool {
-		filter, ok := stage.(*syntax.LabelFilterStage)
-		return ok && filtersIn[*syntax.NumberFilter](filter.Filter) != nil
-	}
 	if !slices.ContainsFunc(query.Stages, compares) {
 		return l.interval.Start
 	}
@@ -73,6 +116,11 @@ func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 		return l.interval.End
 	}
 	return start
+}
+
+func compares(stage syntax.Stage) bool {
+	filter, ok := stage.(*syntax.LabelFilterStage)
+	return ok && filtersIn[*syntax.NumberFilter](filter.Filter) != nil
 }
 
 func mayHideErrors(stage syntax.Stage) bool {
@@ -102,25 +150,28 @@ func filtersErrors(stages []syntax.Stage) bool {
 // filtersIn returns the conditions of one type that a label filter combines.
 func filtersIn[T syntax.LabelFilter](filter syntax.LabelFilter) []T {
 	switch f := filter.(type) {
+	case T:
+		return []T{f}
 	case *syntax.AndFilter:
 		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
 	case *syntax.OrFilter:
 		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
-	case T:
-		return []T{f}
 	}
 	return nil
 }
 
-func comparisonNote(c *syntax.NumberFilter, stage *syntax.LabelFilterStage, value string) string {
+func comparisonNote(c *syntax.NumberFilter, stage *syntax.LabelFilterStage, value string, guarded bool) string {
 	term := strings.NewReplacer(" ", "", "==", "=").Replace(c.String())
-	lead := "Either"
-	if stage.Filter == syntax.LabelFilter(c) {
-		lead = "In a search, replace the filter with | where " + term + ". In LogQL, either"
+	effect, lead := "keeps their lines as if they matched", "Write"
+	skip := `, or add | __error__="" after the filter to skip those lines`
+	if guarded {
+		effect, skip = "is false for their lines", ""
 	}
-	return fmt.Sprintf("The comparison %s cannot read values such as %q, so it keeps their lines as if they matched. "+
-		`%s write the number like the values, with or without a unit, or add | __error__="" after the filter to `+
-		"skip those lines.", term, truncate.Prefix(value, 40), lead)
+	if stage.Filter == syntax.LabelFilter(c) {
+		lead = "In a search, replace the filter with | where " + term + ". In LogQL, write"
+	}
+	return fmt.Sprintf("The comparison %s cannot read values such as %q, so it %s. %s the number like the values, "+
+		"with or without a unit%s.", term, truncate.Prefix(value, 40), effect, lead, skip)
 }
 
 // checkComparisons warns of the failed comparisons of a rule that drops their errors. Any other rule reports them
@@ -135,7 +186,7 @@ func (a *auditor) checkComparisons(expr syntax.SampleExpr) {
 		checked = append(checked, text)
 		a.ctx = querier.WithInternalQueries(a.user, text)
 		a.briefly("values that its comparisons cannot read", func() {
-			for _, note := range a.failedComparisons(r.Query) {
+			for _, note := range a.failedComparisons(r.Query, false) {
 				a.warn("%s", note)
 			}
 		})

@@ -106,10 +106,12 @@ func TestFailedComparisonOfAnAlertGetsAWarning(t *testing.T) {
 	const lines = `{service_name="json"} | json | status>=500`
 	for _, form := range []RuleForm{
 		{Query: lines, When: whenNone}, {Query: lines, When: whenSilent}, {Query: lines, When: whenBelow},
-		{Query: lines + " | stats share(took>5) as s, max(took) as m by addr | where s>5% m>1"},
 	} {
 		assert.Equal(t, `status>=500 "-"`, audited(s.rule(form, "").Expr), form)
 	}
+	// The rule of a table counts no such line.
+	table := RuleForm{Query: lines + " | stats share(took>5) as s, max(took) as m by addr | where s>5% m>1"}
+	assert.Empty(t, audited(s.rule(table, "").Expr))
 	assert.Empty(t, audited(`sum(sum_over_time(`+lines+` | unwrap took | __error__="" [5m])) > 1`))
 }
 
@@ -117,19 +119,73 @@ func TestCuresOfAFailedComparison(t *testing.T) {
 	s := unreadableValues(t, inBucket)
 	cures := regexp.MustCompile(`replace the filter with (.*)\. In LogQL, .* add (.*) after the filter`)
 	// Each filter has the number of lines that it keeps, that match it, and that match it without an error.
-	for filter, want := range map[string][3]float64{
+	for filter, want := range map[string][3]int{
 		"took>100ms": {300, 2, 0}, "took == 0.9s": {300, 2, 0}, "took<1m30s": {300, 300, 0}, "wait>100": {300, 2, 0},
 		"status>=200": {300, 299, 299}, "status<1KiB": {300, 299, 299},
 	} {
-		const head, table = "service:logfmt | logfmt ", " | stats count()"
-		notes := s.notes(head + "| " + filter + table)
+		const head = "service:logfmt | logfmt "
+		notes := s.notes(head + "| " + filter + " | where n<9")
 		m := cures.FindStringSubmatch(strings.Join(notes, "\n"))
 		require.NotNil(t, m, "%s: %s", filter, notes)
 		for i, stages := range []string{"| " + filter, m[1], "| " + filter + " " + m[2]} {
-			assert.Equal(t, want[i], s.table(head + stages + table).Rows[0].Figures[0], stages)
-			assert.Equal(t, i == 0, failuresIn(s.notes(head+stages+table)) != "", stages)
+			lines := s.translate(head + stages + " | drop __error__, __error_details__").LogQL
+			assert.Equal(t, want[i], s.count(lines), stages)
+			assert.Equal(t, i == 0, failuresIn(s.notes(head+stages+" | where n<9")) != "", stages)
 		}
 	}
+}
+
+func TestFailedComparisonIsFalseBeforePipes(t *testing.T) {
+	for name, opts := range map[string]enginetest.Options{"memory": inMemory, "columns": inBucket} {
+		s := unreadableValues(t, opts)
+		for stages, want := range map[string]float64{
+			`json | json`:                                                  301,
+			`json | json | status>=200`:                                    299,
+			`json | json | status!=200`:                                    0,
+			`json | json | n<5 and status<500`:                             4,
+			`json | json | n<5 | status<500`:                               4,
+			`json | json | took>100ms`:                                     0,
+			`json | json | status>=500 or took>100`:                        2,
+			`json | json | status>=500 or n==2`:                            1,
+			`json | json | status>=500 or status="-"`:                      1,
+			`json | json | addr>1B or size>5KB or took>1s`:                 2,
+			`json | json | status>=200 | __error__!="JSONParserErr"`:       299,
+			`logfmt | json | logfmt | status>=200`:                         299,
+			`logfmt | json | logfmt | n<0 or wait>100ms`:                   2,
+			`logfmt | json | logfmt | n>=0 | __error__!="JSONParserErr"`:   0,
+			`logfmt | logfmt | status>=200 | where n<9 | line_format "ab"`: 8,
+		} {
+			lines := "service:" + stages
+			assert.Equal(t, want, s.table(lines + " | stats count()").Rows[0].Figures[0], "%s: %s", name, stages)
+			assert.Len(t, s.table(lines+" | limit 500").Lines, int(want), "%s: %s", name, stages)
+		}
+		inner := "service:json n:in(service:json | json | status>=200 | fields n) | stats count()"
+		assert.Equal(t, 299.0, s.table(inner).Rows[0].Figures[0], name)
+		notes := s.notes("service:json | json | status>=500 | stats count()")
+		assert.Contains(t, strings.Join(notes, "\n"), "so it is false for their lines", name)
+	}
+}
+
+func TestRuleOfATableGuardsItsComparisons(t *testing.T) {
+	s := unreadableValues(t, inBucket)
+	for filter, guard := range map[string]string{
+		"status>=500":                 `| status>=500 | __error__=""`,
+		"( status>=500 or took>100 )": `" , took>100 )`,
+	} {
+		query := `{service_name="json"} | json | ` + filter + " | stats count() by addr"
+		expr := s.rule(RuleForm{Query: query, Threshold: "1"}, "").Expr
+		assert.Contains(t, expr, guard)
+		meaning, err := MeaningOf(expr, "")
+		require.NoError(t, err)
+		assert.Equal(t, query, meaning.Form.Query)
+	}
+
+	// An earlier release has stored this rule, and saving its form again must not change it.
+	const stored = `sum by (addr) (count_over_time({service_name="json"} | json | status>=500 | ` +
+		"label_format addr=`{{field \"addr\" .}}` | drop __error__, __error_details__ [5m])) > 1"
+	meaning, err := MeaningOf(stored, "")
+	require.NoError(t, err)
+	assert.Equal(t, stored, s.rule(meaning.Form, stored).Expr)
 }
 
 func TestLookupsForFailedComparisons(t *testing.T) {

@@ -49,6 +49,17 @@ func (q *Query) checkStages(filters []searchexpr.Filter) error {
 
 // linesOfPart returns the query for those lines of a part that match a condition and more terms.
 func (q *Query) linesOfPart(p *part, condition []*searchexpr.Node, more ...string) (*syntax.LogQuery, error) {
+	lines, err := q.linesAsWritten(p, condition, more)
+	if err != nil || !p.hasPipes() {
+		return lines, err
+	}
+	return guardComparisons(lines), nil
+}
+
+// hasPipes is true for each subsearch, which ends with the pipe fields.
+func (p *part) hasPipes() bool { return p.pipes.Written != nil || p.from > 0 }
+
+func (q *Query) linesAsWritten(p *part, condition []*searchexpr.Node, more []string) (*syntax.LogQuery, error) {
 	source, nodes := p.selector, p.nodes
 	if p.filters == nil {
 		return q.linesOf(source, slices.Concat(nodes, condition), more...)
