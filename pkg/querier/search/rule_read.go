@@ -32,6 +32,10 @@ func formOf(expr syntax.SampleExpr, text string) RuleForm {
 	when := cmp.Or(map[string]string{">": whenAbove, "<": whenBelow}[op], whenAny)
 	numbers, printed := readingsIn(expr), expr.String()
 	forms := slices.Concat(searchesOf(expr, when, true), searchesOf(expr, when, false))
+	if written, err := syntax.Parse(guards.ReplaceAllString(printed, "$1$2")); err == nil {
+		e := written.(syntax.SampleExpr)
+		forms = slices.Concat(searchesOf(e, when, true), searchesOf(e, when, false), forms)
+	}
 	if when != whenAny {
 		metric := withoutZeros(value)
 		for _, e := range []syntax.SampleExpr{metric, value} {
