@@ -44,6 +44,28 @@ test('a link brings its tenant, for its tab alone', async () => {
   await page.context().close();
 });
 
+test('a tab keeps its tenant, and a tenant its recent queries', async () => {
+  const page = await newPage();
+  await open(page, find('{app="lamp"}'));
+  await page.getByRole('button', { name: 'red' }).click();
+  await page.locator('.row code').getByText('a red light').waitFor();
+  const tab = await page.context().newPage();
+  await open(tab, 'explore');
+  await tab.getByText('Recent queries').waitFor();
+  await tab.getByRole('button', { name: 'Tenant red' }).click();
+  await open(page, 'explore');
+  await page.getByRole('button', { name: 'Tenant red' }).click();
+  await page.getByLabel('Tenant', { exact: true }).last().fill('日本');
+  await page.getByText('can have only the letters').waitFor();
+  await shot(page, 'tenant-invalid');
+  await page.getByRole('button', { name: 'blue' }).click();
+  await page.getByRole('button', { name: 'lamp', exact: true }).waitFor();
+  assert.equal(await page.getByText('Recent queries').count(), 0);
+  await tab.reload();
+  await tab.getByRole('button', { name: 'Tenant red' }).waitFor();
+  await page.context().close();
+});
+
 test('pages of the process need no tenant', async () => {
   const page = await newPage();
   await open(page, 'explore');

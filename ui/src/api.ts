@@ -1,5 +1,6 @@
 // The HTTP API of the store, as the page uses it. Paths are Loki's, and logstore's own under /logstore/.
 import { ns } from './instants';
+import { tenant } from './store';
 import { zoneOffsets } from './zone';
 
 // base is the path prefix under which the server stands: the page itself is at <base>/ui/.
@@ -57,19 +58,7 @@ export const noTenant = 'no org id';
 // accessInDoubt is the event that tells that a request was refused, maybe because the user's session has ended.
 export const accessInDoubt = 'logstore-access-in-doubt';
 
-const tenantKey = 'logstore.tenant';
-// Each tab has its own tenant, so that a colleague's link changes no other tab. A new tab has the one chosen last.
-export const tenant = {
-  get: () => sessionStorage.getItem(tenantKey) ?? localStorage.getItem(tenantKey) ?? '',
-  set: (id: string) => { sessionStorage.setItem(tenantKey, id); localStorage.setItem(tenantKey, id); },
-  // adopt takes the tenant of an address for this tab, and returns whether it is another one.
-  adopt: (id: string | null) => {
-    if (!id || !/^[!-~]+$/.test(id)) return false;
-    const other = id !== tenant.get();
-    sessionStorage.setItem(tenantKey, id);
-    return other;
-  },
-};
+export { tenant };
 
 export type Params = Record<string, string | number | string[] | undefined>;
 
@@ -120,10 +109,21 @@ export async function request(path: string, params: Params = {}, init: RequestIn
   return res;
 }
 
+const warned = new WeakMap<AbortSignal, string[]>();
+
+// warningsOf returns the store's warnings in all answers to the requests of one load, which share a signal.
+export const warningsOf = (signal: AbortSignal) => warned.get(signal) ?? [];
+
+async function bodyOf(res: Response, signal?: AbortSignal) {
+  const body = await res.json();
+  if (signal && body?.warnings) warned.set(signal, [...new Set([...warningsOf(signal), ...body.warnings])]);
+  return body;
+}
+
 // tags, if there are any, tell the server what a query is for; its list of running queries has them.
 export async function json<T>(path: string, params: Params = {}, signal?: AbortSignal, tags?: string): Promise<T> {
   const res = await request(path, params, { signal, headers: { Accept: 'application/json', ...(tags && { 'X-Query-Tags': tags }) } });
-  return res.json() as Promise<T>;
+  return bodyOf(res, signal);
 }
 
 export type Direction = 'backward' | 'forward';
@@ -147,7 +147,7 @@ export async function queryRange(p: QueryParams, tags: string, signal?: AbortSig
   const res = await request('/loki/api/v1/query_range',
     { query: p.query, start: ns(p.start), end: ns(p.end), limit: p.limit, direction: p.direction, step: p.step, explain: 'true' },
     { signal, headers: lineHeaders(tags, flags) });
-  const body = await res.json();
+  const body = await bodyOf(res, signal);
   const { resultType, result, stats, explain } = body.data;
   const answer: QueryAnswer = { kind: resultType === 'streams' ? 'logs' : 'series', entries: [], series: [], stats: stats ?? {}, explain, warnings: body.warnings ?? [] };
   if (resultType === 'streams') answer.entries = flatten(result, p.direction === 'forward');

@@ -3,7 +3,7 @@ import { json, tenant, tenantWanted } from './api';
 import { useFeatures } from './features';
 import { Icon } from './icons/icon';
 import { parts } from './operate/parts';
-import { Restricted } from './parts';
+import { Notice, Restricted } from './parts';
 import { address, place } from './url';
 
 // askTenant opens the form.
@@ -39,6 +39,8 @@ export function UserButton({ open, toggle }: { open: boolean; toggle: () => void
 export function TenantForm({ close }: { close: () => void }) {
   const features = useFeatures();
   const [ids, setIds] = useState(tenant.get());
+  // The store ignores what follows a colon.
+  const isValid = /^[\w!.*'() |-]*$/.test(ids.replace(/:[ -{]*/g, ''));
   const [known, setKnown] = useState<string[]>([]);
   useEffect(() => { json<{ tenants: { tenant: string }[] }>('/logstore/api/v1/tenants').then((a) => setKnown(a.tenants.map((t) => t.tenant)), () => undefined); }, []);
   const user = <>{features?.user && <p>Signed in as <b>{features.user}</b>{features.proxy && ' through your organization’s sign-in'}.</p>}<Restricted>You see only the streams that your label policy allows. Rules, alerts and team queries are not available. Ask your administrator for more access.</Restricted></>;
@@ -63,9 +65,10 @@ export function TenantForm({ close }: { close: () => void }) {
       <p>
         <label for="tenant">Tenant</label>{' '}
         <input id="tenant" ref={(el) => { if (el && !el.dataset.seen) { el.dataset.seen = '1'; el.focus(); } }} value={ids} autocomplete="off" spellcheck={false} aria-describedby="several" onInput={(e) => setIds(e.currentTarget.value)} />{' '}
-        <button class="b primary">Show logs</button>{' '}
+        <button class="b primary" disabled={!isValid}>Show logs</button>{' '}
         {(features || tenant.get()) && <button type="button" class="b" onClick={close}>Cancel</button>}
       </p>
+      {!isValid && <Notice kind="bad">A tenant’s name can have only the letters a to z and A to Z, digits, and <code>! - _ . * ' ( )</code></Notice>}
       {known.length > 0 && <p class="known">Known tenants: {known.slice(0, 50).map((id) => <button type="button" class="b" key={id} onClick={() => chooseTenant(id)}>{id}</button>)}</p>}
       <p class="quiet" id="several">To query several tenants, enter <code>{known.length > 1 ? known.slice(0, 2).join('|') : 'a|b'}</code>. This requires <code>querier.multi_tenant_queries_enabled</code>.</p>
     </form>
