@@ -39,11 +39,11 @@ interface WayProps { query: string; start: number; end: number; label: string; p
 
 // Way is another query, with the number of its lines. It has a button unless it has no lines either.
 function Way({ query, start, end, label, primary, act, children }: WayProps) {
-  const { data: n, loading } = useLoad((s) => counted(query, start, end, s), [query, start, end]);
+  const { data: n, loading, warnings } = useLoad((s) => counted(query, start, end, s), [query, start, end]);
   return (
     <li>
-      <span>{children}</span><span class="quiet num">{n === undefined ? loading && '…' : plural(n, 'line')}</span>
-      {(n !== 0 || primary) && <button class={primary ? 'b primary' : 'b'} onClick={act}>{label}</button>}
+      <span>{children}</span><span class="quiet num">{n === undefined ? loading && '…' : `${warnings?.length ? 'at least ' : ''}${plural(n, 'line')}`}</span>
+      {(n !== 0 || primary || !!warnings?.length) && <button class={primary ? 'b primary' : 'b'} onClick={act}>{label}</button>}
     </li>
   );
 }

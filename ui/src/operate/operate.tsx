@@ -30,7 +30,7 @@ export function OperatePage({ place }: { place: Place }) {
   }, [place.page, ready]);
   const sums: [string, string, [string, string] | undefined, Poll<unknown>][] = [
     ['alerts', 'Alerts', rules.data && alertsState(rules.data), rules], ['ring', 'Members', members.data && membersState(members.data), members],
-    ['queries', 'Queries', queries.data && queriesState(queries.data), queries], ['storage', 'Storage', storage.data && storageState(storage.data, compactor.data), storage],
+    ['queries', 'Queries', queries.data && queriesState(queries.data), queries], ['storage', 'Storage', storage.data && storageState(storage.data, compactor.data), compactor.error || compactor.late ? compactor : storage],
     ['disk', 'Disk', disk.data && diskState(disk.data), disk],
     ['tenants', 'Tenants', tenants.data && tenantsState(tenants.data), tenants],
     [usage.data?.place ?? 'usage', 'Usage', usage.data && usageState(usage.data), usage],
@@ -39,13 +39,13 @@ export function OperatePage({ place }: { place: Place }) {
     <main class="operate">
       <h1 class="unseen">Operate</h1>
       <nav class="sum" aria-label="Sections">
-        {sums.map(([page, title, state, { error, denied }]) => <a key={title} href={`#/${page}`} aria-current={place.page === page ? 'true' : undefined}><span>{title}</span><b class={`state ${state?.[1] ?? (error ? 'bad' : '')}`}>{state?.[0] ?? (denied ? 'not allowed' : error ? 'unknown' : '…')}</b></a>)}
+        {sums.map(([page, title, state, { error, late, denied }]) => <a key={title} href={`#/${page}`} aria-current={place.page === page ? 'true' : undefined}><span>{title}</span><b class={`state ${error ? 'bad' : late ? 'odd' : state?.[1] ?? ''}`}>{error || late ? 'unknown' : state?.[0] ?? (denied ? 'not allowed' : '…')}</b></a>)}
       </nav>
       <div class="scroll inside" ref={box} tabIndex={0} role="region" aria-label="Store status">
         <MembersPart poll={members} compacts={!!compactor.data} />
         <div class="two">
           <div><QueriesPart poll={queries} /><TenantsPart poll={tenants} /><DiskPart poll={disk} /></div>
-          <div><StoragePart poll={storage} compactor={compactor.data} members={members.data?.shards?.length ?? 0} /></div>
+          <div><StoragePart poll={storage} compaction={compactor} members={members.data?.shards?.length ?? 0} /></div>
         </div>
         <ProcessPart />
       </div>

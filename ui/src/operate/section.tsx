@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useFeatures } from '../features';
 import { Locked, Notice } from '../parts';
 import { askTenant } from '../tenant';
-import type { Poll } from './poll';
+import { Outdated, type Poll } from './poll';
 
 // Section is a part of the page. What it has stays there when it cannot be read anew. scope is what a user needs to see it.
 export function Section({ id, title, about, act, poll, scope = 'admin', children }: { id: string; title: string; scope?: string; about?: ComponentChildren; act?: ComponentChildren; poll: Poll<unknown>; children: ComponentChildren }) {
@@ -11,7 +11,7 @@ export function Section({ id, title, about, act, poll, scope = 'admin', children
   return (
     <section id={id} aria-label={title}>
       <header><h2>{title}</h2>{about && <p class="quiet">{about}</p>}<span class="grow" />{act}</header>
-      {poll.error === 'no org id' ? <Notice kind="odd" act={askTenant} label="Select a tenant">{title} belong to a tenant.</Notice> : poll.error && <Notice kind="bad" act={poll.again}><strong>Failed to load {title.toLowerCase()}.</strong> {poll.error}</Notice>}
+      {poll.error === 'no org id' ? <Notice kind="odd" act={askTenant} label="Select a tenant">{title} belong to a tenant.</Notice> : <Outdated poll={poll} what={title.toLowerCase()} />}
       {poll.data === undefined ? !poll.error && [70, 55, 62].map((w) => <div class="waits" key={w}><div class="skeleton" style={{ width: `${w}%` }} /></div>) : children}
     </section>
   );

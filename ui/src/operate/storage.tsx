@@ -4,7 +4,7 @@ import { loadFeatures } from '../features';
 import { Locked, Notice } from '../parts';
 import { ago, local, never } from '../time';
 import { count } from '../units';
-import { orNone, usePoll, type Poll } from './poll';
+import { orNone, Outdated, usePoll, type Poll } from './poll';
 import { inForce, RetentionNotices, retentionState, type Retention } from './retention';
 import { Section } from './section';
 
@@ -49,8 +49,8 @@ function CompactorFacts({ s, members }: { s: Compactor; members: number }) {
 const few = 5;
 
 // StoragePart shows the index tables in the bucket, how far compaction and retention got, and delete requests.
-export function StoragePart({ poll, compactor, members }: { poll: Poll<Storage>; compactor?: Compactor | null; members: number }) {
-  const [all, setAll] = useState(false);
+export function StoragePart({ poll, compaction, members }: { poll: Poll<Storage>; compaction: Poll<Compactor | null>; members: number }) {
+  const [all, setAll] = useState(false), compactor = compaction.data;
   const deletes = usePoll(async (s) => ((await loadFeatures()).delete_requests ? orNone(json<Delete[]>('/loki/api/v1/delete', {}, s), []) : []), 30000);
   const tables = [...(poll.data?.tables ?? [])].sort((a, b) => (a.day < b.day ? 1 : -1));
   const tenants = new Set(tables.flatMap((t) => t.tenants ?? [])).size > 1;
@@ -69,10 +69,11 @@ export function StoragePart({ poll, compactor, members }: { poll: Poll<Storage>;
       {tables.length > few && <button type="button" class="b quiet rest" aria-expanded={all} onClick={() => setAll(!all)}>{all ? 'Show less' : `Show ${tables.length - few} more`}</button>}
       <h3>In memory</h3>
       <dl class="facts">{poll.data?.facts?.map(([k, v]) => <div key={k}><dt>{k}</dt><dd>{v}</dd></div>)}</dl>
+      <Outdated poll={compaction} what="the compactor’s status" />
       {compactor && <><h3>Compaction and retention</h3><CompactorFacts s={compactor} members={members} /></>}
       <h3>Delete requests</h3>
-      {deletes.error && <Notice kind="bad" act={deletes.again}>{deletes.error}</Notice>}
-      {deletes.denied ? <Locked>Not allowed.</Locked> : !deletes.data?.length ? <p class="none">No delete requests.</p> : (
+      <Outdated poll={deletes} what="delete requests" />
+      {deletes.denied ? <Locked>Not allowed.</Locked> : !deletes.data?.length ? deletes.data && <p class="none">No delete requests.</p> : (
         <table class="deletes"><thead><tr><th>Query</th><th>State</th><th class="num">Lines hidden</th><th class="num">Created</th></tr></thead>
           <tbody>{deletes.data.map((d) => <tr key={d.request_id} title={`${local(d.start_time * 1e3)} to ${local(d.end_time * 1e3)}`}><td><code class="cut">{d.query}</code></td><td>{d.status}</td><td class="num">{d.hidden_lines === undefined ? '' : count(d.hidden_lines)}</td><td class="num">{ago(d.created_at * 1e3)}</td></tr>)}</tbody>
         </table>

@@ -1,6 +1,6 @@
 import { Waiting } from '../explore/load';
 import { useFeatures } from '../features';
-import { usePoll } from '../operate/poll';
+import { Outdated, usePoll } from '../operate/poll';
 import { Locked, Notice, Restricted } from '../parts';
 import { amend, type Place } from '../url';
 import { Discards } from './discards';
@@ -14,12 +14,8 @@ export function UsagePage({ place }: { place: Place }) {
   const features = useFeatures();
   const all = place.params.get('tenants') === 'all';
   const since = place.params.get('since') || '24h';
-  const {
-    data: report,
-    error,
-    denied,
-    again,
-  } = usePoll((signal) => loadReport(all, { since }, signal), 60e3, [all, since]);
+  const poll = usePoll((signal) => loadReport(all, { since }, signal), 60e3, [all, since]);
+  const { data: report, error, denied, again } = poll;
   const [status, look] = report && report.status.level !== 'unknown' ? usageState(report) : [];
   return (
     <main class="usage">
@@ -45,11 +41,7 @@ export function UsagePage({ place }: { place: Place }) {
       {report?.restricted && (
         <Restricted>Stored bytes are hidden, and refused lines are shown only for your streams.</Restricted>
       )}
-      {error && (
-        <Notice kind="bad" act={again}>
-          <strong>Failed to load the usage.</strong> {error}
-        </Notice>
-      )}
+      <Outdated poll={poll} what="the usage" />
       {report?.unknown_tenant && (
         <Notice kind="odd" act={() => amend({ tenants: 'all' }, false)} label="Show the senders">
           <strong>{amountText(report.unknown_tenant)} without a known tenant</strong> could not be stored in the last

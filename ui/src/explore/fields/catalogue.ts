@@ -1,5 +1,5 @@
 // The labels and fields that the lines of a query have in its whole time range, and the LogQL that reads them.
-import { type Field as Detected, json, labelNames, ns, queryRange } from '../../api';
+import { type Field as Detected, json, labelNames, ns, queryRange, warningsOf } from '../../api';
 import { addFirst, addStage, quote, selectorOf } from '../../logql';
 import { searchesIn, withoutSearches, withPipes } from '../../search/refine';
 import { isSearch } from '../../search/terms';
@@ -43,9 +43,11 @@ const withUnit = (name: string) =>
 
 export const isNumber = (field: Field) => field.type in conversions;
 
+export const mayMeasure = (field: Field) => isNumber(field) && !codes.test(field.name);
+
 // isMeasure tells numbers that measure something from numbers that name something, of which the top values matter.
 export const isMeasure = (field: Field) =>
-  isNumber(field) && !codes.test(field.name) && (field.type !== 'int' || field.values > 6 || withUnit(field.name));
+  mayMeasure(field) && (!!conversions[field.type] || field.values > 6 || withUnit(field.name));
 
 // isGroup tells whether each line has at most one value of the field.
 export const isGroup = (field: Field) => field.type !== 'array';
@@ -104,6 +106,10 @@ const converted = ({ name, type }: Field) => (conversions[type] ? `${conversions
 // unwrapped makes a sample of each line that has a number in the field.
 export const unwrapped = (log: string, field: Field) =>
   `${withNumbers(log, field)} | unwrap ${converted(field)} | __error__=""`;
+
+// unreadable selects the lines whose value of the field is no sample. A comparison keeps these with an error.
+export const unreadable = (log: string, field: Field) =>
+  `${withParsers(log, [field])} ${withoutErrors} | ${field.name}==0${{ duration: 's', bytes: 'B' }[field.type] ?? ''} | __error__!=""`;
 
 const hidden = /^(detected_level|observed_timestamp|severity_number|ts|time|timestamp|__.*)$/;
 const partOfURL = /^(_|https?_{3})/;
@@ -191,11 +197,11 @@ export async function loadCatalogue(
   signal: AbortSignal,
 ): Promise<Catalogue> {
   const selector = searchesIn(log).length ? (await focusOf(log, start, end, signal)).selector : selectorOf(log);
-  if (!selector) return { fields: labels, warnings: [] };
+  if (!selector) return { fields: labels, warnings: warningsOf(signal) };
   const warnings = new Set<string>();
   const warn = (error: Error) => void warnings.add(`Some fields may be missing: ${error.message}`);
   const detect = (query: string, line_limit?: number) =>
-    json<{ fields?: Detected[]; warnings?: string[] }>(
+    json<{ fields?: Detected[] }>(
       '/loki/api/v1/detected_fields',
       { query, start: ns(start), end: ns(end), line_limit, arrays: 'true', as_search: 'true' },
       signal,
@@ -242,7 +248,7 @@ export async function loadCatalogue(
   for (const array of arrays) array.stage = listParser(array.name);
   const opened = arrays.slice(0, mostArrays);
   const members = await Promise.all(
-    opened.map((array) => membersOf(array, selector, start, end, signal).catch(() => [array])),
+    opened.map(async (array) => (await membersOf(array, selector, start, end, signal).catch(warn)) ?? [array]),
   );
   for (const { id } of opened) all.delete(id);
   for (const member of members.flat()) if (!all.has(member.id)) all.set(member.id, member);
@@ -252,5 +258,5 @@ export async function loadCatalogue(
   const parts = (requests?.entries.length ? ['route', ...(hasDuration ? ['duration'] : [])] : [])
     .filter((name) => ![...labels, ...fields].some((field) => field.name === name))
     .map(partOfRequest);
-  return { fields: [...labels, ...fields], parts, warnings: [...(whole?.warnings ?? []), ...warnings] };
+  return { fields: [...labels, ...fields], parts, warnings: [...warningsOf(signal), ...warnings] };
 }

@@ -3,8 +3,8 @@ import { Icon } from '../../icons/icon';
 import { logPart, selectorOf } from '../../logql';
 import services from '../../servicelabels.json';
 import { count } from '../../units';
-import { Note } from '../load';
-import { type Field, isGroup, isLabel, isMeasure, isOdd } from './catalogue';
+import { Note, Warnings } from '../load';
+import { type Field, isGroup, isLabel, isMeasure, isOdd, mayMeasure } from './catalogue';
 import type { Acts } from './choices';
 import { type Scope, useFields } from './fieldpick';
 import { Numbers } from './numbers';
@@ -69,7 +69,7 @@ export function FieldList({ query, start, end, tag, lines, acts, close }: Props)
       {log && labels.length > 0 && <h2>Fields<span title="The red part of a bar is the share of errors"><Icon name="info" /></span></h2>}
       {log && labels.length > 0 && !others.length && <Note state={catalogue} empty="No fields found." />}
       {list([...brief, ...others].filter((f) => find || open.includes(f.id) || !known.test(f.name)))}
-      {catalogue.warnings.map((w) => <p class="quiet" key={w}>{w[0].toUpperCase() + w.slice(1)}</p>)}
+      <Warnings of={catalogue} />
     </aside>
   );
 }
@@ -78,7 +78,7 @@ interface ItemProps { field: Field; log: string; scope: Scope; find: string; ope
 
 // Item is a field. Only an open field has the number of its values beside it, since only then the whole range is counted.
 function Item({ field, log, scope, find, open, turn, acts, leave }: ItemProps) {
-  const measure = isMeasure(field);
+  const [chosen, choose] = useState<boolean>(), measure = chosen ?? isMeasure(field);
   const loaded = useValues(log || `{${field.name}=~".+"}`, open && !measure ? field : null, scope);
   const has = (text: string) => text.toLowerCase().includes(find), named = has(field.title) || has(field.name);
   if (!named && !(open && loaded.data?.values.some((v) => has(v.value)))) return null;
@@ -86,7 +86,9 @@ function Item({ field, log, scope, find, open, turn, acts, leave }: ItemProps) {
   return (
     <li>
       <button class="fh" aria-expanded={open} title={field.title} onClick={turn}><Icon name="chevron-right" /><span class="cut">{field.title}</span><span class="num" title="Unique values in the time range">{total ? count(total) : ''}</span></button>
-      {open && (measure ? <Numbers log={log} field={field} scope={scope} acts={acts} leave={leave} /> : <TopValues field={field} loaded={loaded} find={named ? '' : find} acts={acts} leave={leave} />)}
+      {open && (measure ? <Numbers log={log} field={field} scope={scope} acts={acts} leave={leave} mixed={() => choose((now) => now ?? false)} /> : <TopValues field={field} loaded={loaded} find={named ? '' : find} acts={acts} leave={leave} />)}
+      {open && mayMeasure(field) && <div class="under"><button type="button" onClick={() => choose(!measure)}>{measure ? 'Top values' : 'Statistics'}</button></div>}
+      <Warnings of={loaded} />
     </li>
   );
 }

@@ -5,7 +5,7 @@ import { Spark } from '../../parts';
 import { local, niceStep, nsToMs } from '../../time';
 import { count } from '../../units';
 import { rise } from '../charts/rise';
-import { useLoad } from '../load';
+import { useLoad, Warnings } from '../load';
 import { loadNumber, whole } from '../table/groups';
 import { likeQuery } from './like';
 
@@ -51,12 +51,13 @@ export function Likeness({ entry, start, end, goTo, widen }: Props) {
   const query = likeQuery(entry);
   // The text of a routine error may be new for a name in it alone.
   const anyError = entry.line.trim() ? likeQuery(entry, '') : query;
-  const { data, error } = useLoad(
+  const loaded = useLoad(
     async (signal) => ({ query, ...(await loadLikeness(query, anyError, start, end, signal)) }),
     [query, start, end],
   );
-  const found = data?.query === query ? data : undefined;
-  if (error || (found && !found.oldest)) return null;
+  const found = loaded.data?.query === query ? loaded.data : undefined;
+  if (loaded.error) return <p class="small warned">Failed to count similar lines: {loaded.error}</p>;
+  if (found && !found.oldest) return <Warnings of={loaded} />;
   const hasOtherErrors = found && found.withMessage > found.lines;
   const clock = ({ ts }: Entry) => local(nsToMs(ts)).slice(nsToMs(ts) < end - day ? 5 : 11);
   return (
@@ -74,6 +75,7 @@ export function Likeness({ entry, start, end, goTo, widen }: Props) {
         ) : (
           <i class="skeleton" />
         )}
+        <Warnings of={loaded} />
       </div>
       {found && (
         <button
