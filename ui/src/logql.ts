@@ -3,7 +3,7 @@
 import { parser, Identifier, LogExpr, LogQL, LogRangeExpr, Matcher, MetricExpr, PipelineExpr, Selector } from '@grafana/lezer-logql';
 import type { SyntaxNode, Tree } from '@lezer/common';
 import { withoutCalls } from './functions';
-import { isSearch } from './search/terms';
+import { isSearch, strings } from './search/terms';
 
 // The grammar lacks approx_count_distinct(field, range). It has the shape of quantile_over_time(number, range), which
 // takes its place with the same length, so that all positions stay.
@@ -94,6 +94,10 @@ export function windowOf(query: string): string {
   const all = new Set([...query.matchAll(ranges)].flatMap(([, range]) => range ?? []));
   return all.size === 1 ? [...all][0] : '';
 }
+
+// withVariables puts a text in the place of some of Grafana's variables. In a string or a comment they are no variables.
+export const withVariables = (query: string, step: string, names = 'step|auto|interval') =>
+  query.replace(new RegExp(`${strings.source}|#.*|(\\$__(?:${names})\\b)`, 'g'), (text, name) => (name ? step : text));
 
 export const withWindow = (query: string, window: string) =>
   query.replace(ranges, (text, range) => (range ? `[${window}]` : text));

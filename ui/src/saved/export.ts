@@ -3,10 +3,12 @@ import { type Column, tenant } from '../api';
 import { windowIn } from '../explore/charts/bytime';
 import { unitNamed, type Unit } from '../explore/charts/measure';
 import { titleOf } from '../explore/charts/title';
+import type { Shown } from '../explore/shown';
 import { rfc3339 } from '../instants';
-import { isMetric, withWindow } from '../logql';
+import { isMetric, withVariables, withWindow } from '../logql';
 import { isSearch } from '../search/terms';
-import { exactRange, type Range } from '../time';
+import { exactRange, niceStep, type Range, untilNow } from '../time';
+import { zone } from '../zone';
 
 // units are Grafana's names of units.
 export const units: Record<Unit, string> = { '': 'short', s: 's', ms: 'ms', us: 'µs', ns: 'ns', B: 'decbytes', '/s': 'cps', 'B/s': 'Bps', ratio: 'percentunit', '%': 'percent', timestamp: 'none' };
@@ -20,7 +22,7 @@ export function grafanaPanel(query: string, title: string, columns: Column[] = [
   const legend = ({ name }: Column) => [name, ...columns.flatMap(({ label }) => (label ? `{{${label}}}` : []))].join(' ');
   return JSON.stringify({
     title: title || (metric ? titleOf(query) : '') || 'Logs', type: metric ? 'timeseries' : 'logs', datasource, gridPos: { x: 0, y: 0, w: 24, h: metric ? 8 : 12 },
-    targets: figures.length ? figures.map((c) => ({ ...target(c.name, withWindow(c.logql!, step ?? '$__auto')), legendFormat: legend(c) })) : [target('A', query.replaceAll('$__step', '$__auto'))],
+    targets: figures.length ? figures.map((c) => ({ ...target(c.name, withWindow(c.logql!, step ?? '$__auto')), legendFormat: legend(c) })) : [target('A', withVariables(query, '$__auto', 'step'))],
     fieldConfig: { defaults: metric ? { unit: units[unitNamed(unit)] } : {}, overrides: figures.map((c) => ({ matcher: { id: 'byFrameRefID', options: c.name }, properties: [{ id: 'unit', value: units[unitNamed(c.unit)] }] })) },
     options: metric
       ? { legend: { showLegend: true, displayMode: 'table', placement: 'bottom', calcs: ['max', 'lastNotNull'] }, tooltip: { mode: 'multi', sort: 'desc' } }
@@ -28,14 +30,19 @@ export function grafanaPanel(query: string, title: string, columns: Column[] = [
   }, null, 2);
 }
 
-const quoted = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
+// In single quotes fish reads \\ and \' as escapes, and sh does not. So such a backslash stands outside the quotes.
+const quoted = (text: string) => `'${text.replace(/'|\\(?=[\\']|$)/g, `'\\$&'`)}'`;
 
-// command asks the same with logstore's own command line.
-export function command(query: string, range: Range): string {
-  const last = /^now-(\d+[smhd])$/.exec(range.from);
-  const { start, end } = exactRange(range);
-  const time = last && range.to === 'now' ? `-since=${last[1]}` : `-from=${rfc3339(start)} -to=${rfc3339(end)}`;
-  return `logstore ${isSearch(query) ? 'search' : 'query'} -addr=${location.origin}${location.pathname.replace(/\/ui\/.*$/, '')}${tenant.get() && ` -org-id=${quoted(tenant.get())}`} ${time} ${query.startsWith('-') ? '-- ' : ''}${quoted(query)}`;
+// command asks the same with logstore's own command line. shown is the answer on the screen, if there is one.
+export function command(typed: string, range: Range, shown?: Shown): string {
+  const { start, end } = untilNow(exactRange(range)), step = shown?.step ?? niceStep(end - start, 240);
+  const drawn = shown?.column && !shown.interval ? shown.asked : typed, query = isSearch(drawn) ? drawn : withVariables(drawn, `${step}ms`);
+  const between = (from: number, to: number) => `-from=${rfc3339(from)} -to=${rfc3339(to)}`;
+  const last = range.to === 'now' && /^now-(\d+[smhd])$/.exec(range.from), isOpen = end > Date.now() - 1e3;
+  // A chart has points at round times. A command cannot cut a step, so it has only those without lines outside the range.
+  const time = isMetric(query) ? `${between((Math.ceil(start / step) + 1) * step, (isOpen ? Math.ceil : Math.floor)(end / step) * step)} -step=${step}ms`
+    : `${last ? `-since=${last[1]}` : between(start, exactRange(range).end)} -limit=0${shown?.direction === 'forward' ? ' -forward' : ''}`;
+  return `logstore ${isSearch(query) ? 'search' : 'query'} -addr=${location.origin}${location.pathname.replace(/\/ui\/.*$/, '')}${tenant.get() && ` -org-id=${quoted(tenant.get())}`} ${time} -timezone=${zone() || Intl.DateTimeFormat().resolvedOptions().timeZone} ${query.startsWith('-') ? '-- ' : ''}${quoted(query)}`;
 }
 
 // asFile is the same group as the file of a ruler begins: with the list of its groups.

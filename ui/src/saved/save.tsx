@@ -7,6 +7,7 @@ import { hasSubsearch } from '../search/refine';
 import type { Settings } from '../store';
 import type { Range } from '../time';
 import { param } from '../url';
+import { visit } from '../visit';
 import { copy } from './copy';
 import { command } from './export';
 import { loadPanel } from './panel';
@@ -52,10 +53,10 @@ function SaveMenu({ query, logql, columns, alert, range: asked, settings, known,
   const [fixed, setFixed] = useState(!!(param('changed') || param('trace')));
   const range = fixed ? fixedRange(asked) : asked, saved = (): Saved => ({ name: name.trim(), query, ...range, columns: settings.columns, view: currentView(settings) });
   const forTeam = features?.manage !== false && !team.denied && !severalTenants();
-  const verb = (all: Saved[]) => (all.some((s) => s.name === name.trim() && s.query !== query) ? 'Replace' : 'Save');
+  const verb = (all: Saved[]) => (all.some((s) => s.name === name.trim()) ? 'Replace' : 'Save');
   const keep = (shared: boolean) => {
     if (!name.trim()) setSaid('Enter a name.');
-    else if (shared) saveForTeam(saved()).then(() => setSaid('Saved for the team.'), (e) => setSaid(`Not saved: ${e.message}`));
+    else if (shared) saveForTeam(saved()).then((done) => setSaid(done ? 'Saved for the team.' : 'Not saved.'), (e) => setSaid(`Not saved: ${e.message}`));
     else { save(saved()); setSaid('Saved in this browser. Copy the link to share it.'); }
   };
   const give = (what: string, text: string, then = '') => copy(text).then((done) => setSaid(done ? `${what} copied.${then}` : text));
@@ -79,7 +80,7 @@ function SaveMenu({ query, logql, columns, alert, range: asked, settings, known,
         {choice('link', 'Copy link', () => give('Link', linkTo(paramsOf(saved()), features?.tenant)))}
         {logql && choice('bell-plus', 'Create alert', () => { close(); alert(); })}
         {logql && !hasSubsearch(logql) && choice('layout-dashboard', 'Copy as Grafana panel', () => givePanel().catch((e) => setSaid(`Not copied: ${e.message}`)))}
-        {choice('terminal', 'Copy as command', () => give('Command', command(query, range)))}
+        {choice('terminal', 'Copy as command', () => give('Command', command(query, range, visit().shown)))}
       </ul>
     </div>
   );

@@ -35,10 +35,16 @@ async function reload() {
   dispatchEvent(new Event(changed));
 }
 
+// saveForTeam asks before it replaces a query, also one that was saved a moment ago. It returns whether it has saved.
 export async function saveForTeam({ name, query, from, to, columns, view }: Saved) {
+  await reload();
+  const exists = latest.queries.some((other) => other.name === name);
+  const question = `Replace “${name}” for the whole team${exists ? '' : ', if it exists'}?`;
+  if ((exists || latest.problems.length) && !confirm(question)) return false;
   const body = JSON.stringify({ name, query, from, to, columns, view });
   await request(path, {}, { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body });
   await reload();
+  return true;
 }
 
 export async function deleteForTeam(name: string) {

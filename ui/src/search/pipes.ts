@@ -1,7 +1,7 @@
 // The pipes that clicks write. The store has taken the search apart, and it alone translates the result.
 import { type Cell, type Column, type Figure, type Pipes, searchTable, type Times } from '../api';
 import { logPart, quote } from '../logql';
-import { type Search, withPipes } from './refine';
+import { comparesLabels, type Search, withPipes } from './refine';
 import { nameText } from './write';
 
 // Stats is the pipe stats with those behind it. by has the fields as they are written.
@@ -64,7 +64,7 @@ export function forAlert(search: Search, column: string): string {
   const one = chosen(search.pipes?.figures ?? [], column);
   if (!one || !search.pipes!.steps.every(isSort)) return search.text;
   // The form counts the lines of a search by itself, for each service.
-  const onlyCounts = one.logql === search.pipes?.count && !search.pipes?.groups.length;
+  const onlyCounts = one.logql === search.pipes?.count && !search.pipes?.groups.length && !comparesLabels(search);
   return !onlyCounts ? withStats(search, { figures: [figure(one.text)], steps: [] }) : withPipes(search.terms);
 }
 

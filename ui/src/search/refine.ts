@@ -88,6 +88,11 @@ export const isStage = (term: string) => /^(\|\s|([|!][=~>])[\s"])/.test(term) &
 export const hasStages = (term: string) =>
   isStage(term) || (!isSearch(term) && /\}\s*\S/.test(term.replace(strings, '""')));
 
+// comparesLabels is true if a stage compares a number. Such a search may find more lines without its pipes, because only
+// before pipes is a comparison false for a value that it cannot read.
+export const comparesLabels = ({ terms }: Search) =>
+  terms.some((term) => hasStages(term) && /[<=>]\s*[-+]?\.?\d/.test(term.replace(strings, '""')));
+
 // filtersOf writes some terms. Those that follow stages get a where, so that they see the labels of the stages.
 function filtersOf(terms: string[]): string {
   const parts: string[] = [];

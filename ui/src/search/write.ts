@@ -8,8 +8,15 @@ export const phrase = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`;
 export const literal = (text: string) =>
   /^(?![.-]|\/\/)[\p{L}\d_./-]+$/u.test(text) && !/^(and|or|not|to|\dxx|.*\.\..*)$/i.test(text) ? text : phrase(text);
 
-// labelTerm selects the streams that have a value of a label.
-export const labelTerm = (name: string, value: string) => `${name}:${literal(value)}`;
+// Without quotes, a number, a duration or a size also finds its other spellings: 1.10 finds 1.1, and 500ms finds 0.5s.
+const quantity = /^\d+(\.\d*)?(e-?\d+|[a-zA-Z]*B|([nuµμm]?s|[mh])(\d.*)?)?$/i;
+
+// valueText writes the value of a term so that it finds just that text. An HTTP status has only one spelling.
+export const valueText = (name: string, value: string) =>
+  quantity.test(value) && !(/status/i.test(name) && /^\d{3}$/.test(value)) ? phrase(value) : literal(value);
+
+// labelTerm selects the lines that have a value of a label or a field.
+export const labelTerm = (name: string, value: string) => `${name}:${valueText(name, value)}`;
 
 // nameOf prefers the name that a field has in its lines. Only that name tells keys beyond ASCII apart. A search gives
 // some names a meaning of their own, and reaches the field of the line by the ending _extracted.
@@ -38,6 +45,6 @@ export function termOf(op: Op, by: Value | string): string {
   const { value, from } = by;
   const name = nameOf(by);
   const unit = from === 'access' && name === 'duration' ? 's' : '';
-  if (op.endsWith('=')) return not + labelTerm(name, value + unit);
+  if (op.endsWith('=')) return not + (unit ? `${name}:${literal(value + unit)}` : labelTerm(name, value));
   return `${name}${op}${value.replace(/^\+|\s/g, '')}${unit}`;
 }

@@ -5,7 +5,7 @@ import { anyError, levels } from '../../level';
 import { selectorOf } from '../../logql';
 import { logqlOf } from '../../search/refine';
 import { endOfFilters, firstPipe, isSearch, strings } from '../../search/terms';
-import { literal } from '../../search/write';
+import { valueText } from '../../search/write';
 import { accessNames } from '../fields/access';
 import { commonLabel } from '../services';
 import { pipeOptions } from './completepipes';
@@ -83,9 +83,11 @@ export async function termOptions(before: string, scope: Scope): Promise<Complet
   if (inPhrase || (!inPipe && !name && !begun && before)) return fitting([]);
   if (Array.isArray(inPipe)) return fitting(inPipe);
   if (name) {
-    const values = /[<>]/.test(operator) ? boundsOf(name) : await valuesOf(name.replaceAll('.', '_'), before, scope);
+    const compares = /[<>]/.test(operator);
+    const values = compares ? boundsOf(name) : await valuesOf(name.replaceAll('.', '_'), before, scope);
     const section = { name: `Values of ${name}`, rank: 0 };
-    return fitting(values.includes(begun) ? [] : values.map((label) => ({ label, section, apply: literal(label) })));
+    const options = values.map((label) => ({ label, section, apply: compares ? label : valueText(name, label) }));
+    return fitting(values.includes(begun) ? [] : options);
   }
   const { labels, fields } = await vocabulary(before, scope);
   const types = new Map([

@@ -2,7 +2,7 @@
 import { type Cell, type Column, searchTable, type Times } from '../../api';
 import { logPart } from '../../logql';
 import { groupFilter, seriesGroups } from '../../search/pipes';
-import { continued, type Search, withPipes } from '../../search/refine';
+import { comparesLabels, continued, type Search, withPipes } from '../../search/refine';
 import { labelTerm, nameText } from '../../search/write';
 import { unitNamed } from '../charts/measure';
 import { counted, loadNumber } from './groups';
@@ -10,7 +10,8 @@ import { counted, loadNumber } from './groups';
 // linesOfRow adds terms to the search if they find exactly the lines, and else stages. A term may find more, because a line
 // counts under its first value only, but matches each of its values. So both are counted. columns are those of a
 // histogram.
-export async function linesOfRow(source: Search, row: Cell[], times: Times, columns: Column[] = []) {
+export async function linesOfRow(table: Search, row: Cell[], times: Times, columns: Column[] = []) {
+  const source = comparesLabels(table) ? { ...table, terms: [table.logql], staged: true } : table;
   const { terms, pipes, staged } = source;
   const { histogram, count } = pipes!;
   const groups = seriesGroups(pipes);

@@ -2,6 +2,7 @@
 import { type Entry, type NamedId, type QueryAnswer, type QueryParams, queryRange } from '../../api';
 import { escapeRegExp, quote, selectorOf } from '../../logql';
 import { nsToMs } from '../../time';
+import { isIdentifier } from '../fields/clicks';
 import { whoOf } from '../lines/like';
 import { unquote } from '../lines/matches';
 import { meaningOf } from '../lines/message';
@@ -11,11 +12,18 @@ const usualNames = ['trace_id', 'traceID'];
 
 const anyOf = (names: string[], id: string) => names.map((name) => `${name}=${quote(id)}`).join(' or ');
 
+// An ID may follow the end of an escape, such as %3D, \n or a colour code. A dot or a hyphen may join it to a longer ID.
+const before = String.raw`(?:(?:^|[^\w.-])[.-]*|%[[:xdigit:]]{2}|\[[\d;]*m|\\(?:[nrt]|u\w{4}))`;
+const after = String.raw`[.-]*(?:[^\w.-]|$)`;
+
+// inText finds an ID in a line. A random ID is found anywhere, as in a traceparent. Any other may be a counter.
+const inText = (id: string) => (isIdentifier(id) ? id : before + escapeRegExp(id) + after);
+
 // traceQuery is one query for both kinds of lines, and for all IDs of an entry.
 export function traceQuery(selector: string, ids: NamedId[]): string {
   const filters = ids.map(({ field, id }) => anyOf([...new Set([...usualNames, field])], id)).join(' or ');
-  const inText = quote(`(?P<in_text>${ids.map(({ id }) => escapeRegExp(id)).join('|')})`);
-  return `${selector} | regexp ${inText} | in_text!="" or ${filters} | drop in_text`;
+  const anyId = quote(`(?P<in_text>${ids.map(({ id }) => inText(id)).join('|')})`);
+  return `${selector} | regexp ${anyId} | in_text!="" or ${filters} | drop in_text`;
 }
 
 // filtersIn reads the names and IDs back from a traceQuery, which is all that the address of a trace has of them.
@@ -52,9 +60,8 @@ export async function loadTrace(
 ): Promise<{ answer: QueryAnswer; left: boolean }> {
   const selector = selectorOf(params.query);
   const names = [...new Set(filtersIn(params.query).map(({ field }) => field))];
-  const queries = idsIn(params.query, first).flatMap((id, i) => [
-    // A request ID may be a counter, with which longer ones begin.
-    `${selector} |= ${quote(id)}${i ? ` |~ ${quote(`${escapeRegExp(id)}(\\W|$)`)}` : ''}`,
+  const queries = idsIn(params.query, first).flatMap((id) => [
+    `${selector} |= ${quote(id)}${isIdentifier(id) ? '' : ` |~ ${quote(inText(id))}`}`,
     `${selector} | ${anyOf(names.length ? names : usualNames, id)}`,
   ]);
   const start = clicked ? Math.min(params.start, nsToMs(clicked) - margin) : params.start;
