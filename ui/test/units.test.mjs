@@ -13,4 +13,5 @@ import './droprule.mjs';
 import './wildcards.mjs';
 import './licences.mjs';
 import './scope.mjs';
+import './values.mjs';
 import './imports.mjs';

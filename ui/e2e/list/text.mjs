@@ -61,7 +61,8 @@ test('the page shows colours, matches and first lines', async () => {
   await shot('text');
   await page.getByRole('button', { name: '+ 36 lines' }).click();
   assert.equal(await line('closed').textContent(), stack('no space'));
-  assert.doesNotMatch(await download('txt') + await download('csv') + await download('jsonl'), /\x1b|u001b/);
+  assert.doesNotMatch(await download('txt') + await download('csv'), /\x1b|u001b/);
+  assert.match(await download('jsonl'), /^[^\x1b]*\\u001b[^\x1b]*$/, 'JSON has the codes, as escapes');
 });
 
 test('marks that turn text do not reach the page or a file', async () => {

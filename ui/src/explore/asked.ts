@@ -24,9 +24,10 @@ export interface Asked {
   marked: string;
   // hash tells the marked line from others of its time.
   hash: string;
-  // around is the query of the lines that are shown as the context of the instant at.
+  // around is the query of the lines that are shown as the context of the line with the time at and the hash of.
   around: string;
   at: string;
+  of: string;
   // columns replace those that the browser remembers, unless they are null.
   columns: string[] | null;
   turn: number;
@@ -52,7 +53,7 @@ export function askedBy({ params }: Place): Asked {
     direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
     versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''), column: get('column', ''),
     rule: get(ofAlert && isMetric(get('q', '')) ? 'q' : 'rule', ''), group: get('group', ''),
-    hash: get('hash', ''), around: instant('at') && get('around', ''), at: instant('at'), columns: params.get('cols') ? get('cols', '').split(',') : null,
+    hash: get('hash', ''), around: instant('at') && get('around', ''), at: instant('at'), of: get('of', ''), columns: params.get('cols') ? get('cols', '').split(',') : null,
   };
 }
 
@@ -65,6 +66,6 @@ export function ask(a: Asked, replace = false) {
   go('explore', {
     ...(hasSameChart && { rule: a.rule, group: a.group }),
     q: a.query, from: a.range.from, to: a.range.to, limit: said('limit'), dir: said('direction'), tab: said('tab'), line: a.marked, run: said('turn'), vs: said('versus'), trace: a.trace,
-    hash: a.marked && a.hash, around: a.around, at: a.around && a.at, cols: a.columns?.join(',') ?? '', column: a.tab === 'chart' ? a.column : '', ...view(),
+    hash: a.marked && a.hash, around: a.around, at: a.around && a.at, of: a.around && a.of, cols: a.columns?.join(',') ?? '', column: a.tab === 'chart' ? a.column : '', ...view(),
   }, replace);
 }

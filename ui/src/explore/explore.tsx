@@ -3,7 +3,7 @@ import { longestRange, type Entry } from '../api';
 import { closeChanged, comparedBy, openChanged } from '../changed/open';
 import { useFeatures } from '../features';
 import { later } from '../later';
-import { lineHash, lineParams, linkTo } from '../links';
+import { lineHash, lineParams, linkedLine, linkTo } from '../links';
 import { addMatcher, addStage, logPart } from '../logql';
 import { Notice } from '../parts';
 import { copy } from '../saved/copy';
@@ -76,7 +76,7 @@ export function Explore({ place }: { place: Place }) {
   const [panel, setPanel] = useState<'' | 'help' | 'stats'>(asked.tab === 'stats' ? 'stats' : '');
   const [recent, setRecent] = useState(asked.tab === 'history');
   const [open, setOpen] = useOpenLine(place.visit, asked, shown);
-  const around = useContextLines(asked.around, asked.at), context = asked.around !== '';
+  const around = useContextLines(asked.around, asked.at, asked.of), context = asked.around !== '';
   const [copied, setCopied] = useState('');
   const lastPipes = useRef({ lines: '', table: 'stats count()' });
   const times = comparedBy(place), compared = times && shown?.search?.text === times.query ? { ...times, query: shown.asked } : times;
@@ -143,6 +143,8 @@ export function Explore({ place }: { place: Place }) {
   const searched = search?.staged ? undefined : search?.terms, source = search?.terms ?? [shownQuery.trim()];
   const terms = searched ?? (shownQuery ? null : []), show = (q: string) => run(q, { tab: 'lines' });
   const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : shown?.answer.entries ?? [];
+  // The open line may have come from another answer, in which it had another id, or another text.
+  const listed = open && (list.includes(open) ? open : linkedLine(list, open.ts, lineHash(open)) ?? (context && lineHash(open) === asked.of ? around.data?.line : null));
   const acts: Acts = {
     narrow: ({ service, stages }, pipes = search?.pipes?.text.slice(2), tab = 'lines') => {
       const log = logPart(source[0] ?? '') ?? '';
@@ -155,20 +157,18 @@ export function Explore({ place }: { place: Place }) {
     adds: (op, by) => (terms ? stagesFor(terms, (log) => filtered(log, op, by)) || termOf(op, by) : stage(shownQuery, op, by)),
   };
   const say = (what: string) => { setCopied(what); setTimeout(() => setCopied(''), 4000); };
-  const origin = useRef<Entry | null>(null); // the line whose context was asked for last
   const actions: LineActions = {
     context: (entry) => {
-      to({ around: streamSelector(entry), at: entry.ts }, context);
+      to({ around: streamSelector(entry), at: entry.ts, of: lineHash(entry) }, context);
       visit().returns ||= !context;
-      origin.current = entry;
       if (innerWidth <= 760) setOpen(null);
     },
     link: (entry) => {
-      const link = linkTo(lineParams(context ? asked.around : search?.pipes ? withPipes(search.terms) : search?.text ?? shownQuery, entry, settings.columns), features?.tenant);
+      const link = linkTo(lineParams(context ? around.data?.exact ?? asked.around : search?.pipes ? withPipes(search.terms) : search?.text ?? shownQuery, entry, settings.columns), features?.tenant);
       copy(link).then((done) => say(done ? 'Link copied' : link));
     },
     trace: (entry, ids) => {
-      run(traceQuery(`{${serviceLabelOf(entry.labels)}=~".+"}`, ids), { trace: ids[0].id, tab: 'lines', marked: entry.ts });
+      run(traceQuery(`{${serviceLabelOf(entry.labels)}=~".+"}`, ids), { trace: ids[0].id, tab: 'lines', marked: entry.ts, hash: lineHash(entry) });
       visit().returns = true;
       setOpen(null);
     },
@@ -181,7 +181,7 @@ export function Explore({ place }: { place: Place }) {
   const leaveTrace = () => leave({ trace: '' }), leaveContext = () => leave({ around: '' });
   const changed = (from: number, to: number) => openChanged({ query: search && hasSubsearch(shownQuery) ? search.text : logPart(shownQuery) ?? shownQuery, from, to });
 
-  const step = (by: number) => { const i = list.findIndex((e) => e.id === open?.id), e = list[i + by]; if (i >= 0 && e) setOpen(e); };
+  const step = (by: number) => { const i = list.indexOf(listed!), e = list[i + by]; if (i >= 0 && e) setOpen(e); };
   const close = () => { if (panel) setPanel(''); else if (open) setOpen(null); else if (context) leaveContext(); else if (trace) leaveTrace(); else if (compared) closeChanged(); else if (side && !wide()) setSide(false); else return false; };
   const first = () => document.querySelector<HTMLElement>('.virtual .mark[tabindex="0"]')?.focus();
   useKeys({
@@ -191,7 +191,7 @@ export function Explore({ place }: { place: Place }) {
   });
 
   const now = shown ?? resolveRange(range), find = useMemo(() => matcher(shownQuery), [shownQuery]);
-  const view = { settings, change, sortBy: (name: string) => acts.pipe(`sort ${nameText(name)} desc`), open: open?.id ?? '', show: (e: Entry) => { setPanel(''); setOpen(open?.id === e.id ? null : e); } };
+  const view = { settings, change, sortBy: (name: string) => acts.pipe(`sort ${nameText(name)} desc`), open: listed?.id ?? '', show: (e: Entry) => { setPanel(''); setOpen(listed?.id === e.id ? null : e); } };
   const stale = !!shown && (!!fault || shown.typed !== query), metric = shown?.answer.kind === 'series' && !live.state && !context;
   // A range that is too long fails every request, and one message is enough.
   const tooLong = !!longestRange(fault?.message);
@@ -212,8 +212,8 @@ export function Explore({ place }: { place: Place }) {
         {/* Fields are asked for when the lines are there, which are wanted first. */}
         {side && !metric && !trace && (shown || !tooLong) && (!shown && !fault && !blank ? <aside class="fields" aria-label="Fields"><Waiting rows={10} /></aside> : <FieldList query={shownQuery} start={now.start} end={now.end} tag={shown?.tag ?? `${range.from} ${range.to}`} lines={bars ? sum(totals(bars)) : 0} acts={acts} close={() => setSide(false)} />)}
         <section class="results" aria-label="Results" tabIndex={-1}>
-          {live.state ? <Live live={live} {...view} /> : context ? <Context key={asked.at} context={around} origin={origin.current} list={{ ...view, query: shownQuery }} choose={(q) => to({ around: q }, true)} close={leaveContext} />
-            : shown?.trace ? <TraceView ids={idsIn(shown.query, shown.trace)} entries={shown.answer.entries} cut={shown.left} current={open?.ts ?? asked.marked} show={view.show} back={leaveTrace} run={run} />
+          {live.state ? <Live live={live} {...view} /> : context ? <Context context={around} list={{ ...view, query: shownQuery }} choose={(q) => to({ around: q }, true)} close={leaveContext} />
+            : shown?.trace ? <TraceView ids={idsIn(shown.query, shown.trace)} entries={shown.answer.entries} cut={shown.left} current={(listed ?? linkedLine(list, asked.marked, asked.hash))?.id} show={view.show} back={leaveTrace} run={run} />
               : shown ? <Results latest={search} lastPipes={lastPipes.current} acts={acts} asked={asked} shown={shown} stale={stale} bars={bars} more={more} to={to} run={run} changed={changed} compared={compared} download={download} stats={() => { setOpen(null); setPanel('stats'); }} fields={() => setSide(true)} {...view} />
                 : running ? <Waiting rows={16} /> : !query && !tooLong && <Welcome range={range} run={run} move={(range) => to({ range })} fail={setError} />}
         </section>

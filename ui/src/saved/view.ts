@@ -3,7 +3,7 @@ import type { Settings } from '../store';
 import { place } from '../url';
 
 // notOfView are the parameters that a saved query has by other names, and those that point at a single line or run.
-const notOfView = ['q', 'from', 'to', 'cols', 'name', 'tenant', 'run', 'line', 'hash', 'around', 'at'];
+const notOfView = ['q', 'from', 'to', 'cols', 'name', 'tenant', 'run', 'line', 'hash', 'around', 'at', 'of'];
 
 // viewIn returns the parameters that belong to the view.
 export const viewIn = (params: Record<string, string>) =>

@@ -1,31 +1,46 @@
 import type { ComponentProps } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { type Entry, queryRange } from '../../api';
+import { useEffect, useState } from 'preact/hooks';
+import { queryRange } from '../../api';
 import { Icon } from '../../icons/icon';
+import { lineHash, linkedLine } from '../../links';
+import { addMatcher } from '../../logql';
 import { Loading, Notice } from '../../parts';
 import { localNs, nsToMs } from '../../time';
 import { count } from '../../units';
 import { useLoad, Waiting } from '../load';
 import { LogList } from './loglist';
 import { type Load, linesAround, spanOf } from './pages';
-import { contextScopes } from './scopes';
+import { contextScopes, streamSelector } from './scopes';
 
 const reach = 2 * 3600e3;
 const fewest = 50;
 const most = 3200;
 
-// useContextLines loads the lines of a query before and after an instant. Without a query it loads nothing.
-export function useContextLines(query: string, ts: string) {
+// useContextLines loads the lines of a query before and after a line. Without a query it loads nothing.
+export function useContextLines(query: string, ts: string, hash: string) {
   const [lines, setLines] = useState(fewest);
   useEffect(() => setLines(fewest), [ts]);
   const loaded = useLoad(
     async (signal) => {
       if (!query) return null;
-      const load: Load = (span, limit) => queryRange({ query, ...span, limit }, 'Source=ui', signal);
+      let exact = query;
+      const load: Load = (span, limit) => queryRange({ query: exact, ...span, limit }, 'Source=ui', signal);
       const span = spanOf(nsToMs(ts) - reach, nsToMs(ts) + reach, 'backward');
-      return { ts, ...(await linesAround(load, span, ts, lines, lines + 1)) };
+      for (;;) {
+        const found = await linesAround(load, span, ts, lines, lines + 1);
+        // A query may have rewritten the line, which is then known only if it is alone at its time.
+        const sameTime = found.entries.filter((e) => e.ts === ts);
+        const line = sameTime.length === 1 ? sameTime[0] : linkedLine(sameTime, ts, hash);
+        // The selector of a stream also finds the streams with more labels, so those labels must be empty.
+        const { labels } = line ?? sameTime.find((e) => streamSelector(e) === query) ?? {};
+        const others = labels && streamSelector({ labels }) === query ? found.entries : [];
+        const names = new Set(others.flatMap((e) => Object.keys(e.labels)).filter((name) => !labels![name]));
+        const narrower = [...names].reduce((text, name) => addMatcher(text, name, '=', ''), exact);
+        if (narrower === exact) return { ...found, ts, line, exact };
+        exact = narrower;
+      }
     },
-    [query, ts, lines],
+    [query, ts, hash, lines],
   );
   const data = loaded.data?.ts === ts ? loaded.data : undefined;
   return { ...loaded, data, query, ts, lines, more: () => setLines(Math.min(most, lines * 4)) };
@@ -33,19 +48,16 @@ export function useContextLines(query: string, ts: string) {
 
 interface Props {
   context: ReturnType<typeof useContextLines>;
-  // origin is the line whose context is shown, if it is still known.
-  origin: Entry | null;
   list: Omit<ComponentProps<typeof LogList>, 'entries' | 'marked'>;
   choose: (query: string) => void;
   close: () => void;
 }
 
 // Context shows the lines around a line: those of its stream, its pod, or all services.
-export function Context({ context, origin, list, choose, close }: Props) {
+export function Context({ context, list, choose, close }: Props) {
   const { data, error, loading, query, ts, lines, more } = context;
-  const entry = useRef<Entry | undefined>(undefined);
-  entry.current ??= origin?.ts === ts ? origin : data?.entries.find((e) => e.ts === ts);
-  const scopes = entry.current ? contextScopes(entry.current) : [];
+  const entry = data?.line ?? data?.entries.find((e) => e.ts === ts);
+  const scopes = entry ? contextScopes(entry) : [];
   if (!scopes.some((scope) => scope.query === query)) scopes.unshift({ text: query, query });
   const cut = data?.skipped || data?.left;
   return (
@@ -79,7 +91,8 @@ export function Context({ context, origin, list, choose, close }: Props) {
           {warning}
         </Notice>
       ))}
-      {data ? <LogList {...list} entries={data.entries} marked={ts} /> : !error && <Waiting rows={16} />}
+      {data && <LogList {...list} entries={data.entries} marked={ts} hash={data.line ? lineHash(data.line) : ''} />}
+      {!data && !error && <Waiting rows={16} />}
     </>
   );
 }

@@ -1,4 +1,4 @@
-// What is saved of the lines. All of it is plain text, without the colours of terminals.
+// What is saved of the lines. Text and CSV are without the colours of terminals. JSON has every character, in escapes if need be.
 import type { Entry } from '../../api';
 import { escaped } from '../../text';
 import { localNs } from '../../time';
@@ -13,7 +13,7 @@ const pairs = (all: [string, string][]) => all.map(([name, value]) => `${name}=$
 // A line feed inside a line of txt is followed by spaces, so that the rest does not look like another entry.
 const forms = {
   txt: { type: 'text/plain', text: (all: Entry[]) => all.map((e) => `${new Date(Number(e.ts.slice(0, -6))).toISOString()} ${plain(e.line).replaceAll('\n', '\n    ')}`) },
-  jsonl: { type: 'application/x-ndjson', text: (all: Entry[]) => all.map((e) => escaped({ timestamp: e.ts, line: plain(e.line), labels: e.labels, ...e.meta, meaning: undefined })) },
+  jsonl: { type: 'application/x-ndjson', text: (all: Entry[]) => all.map((e) => escaped({ timestamp: e.ts, line: e.line, labels: e.labels, ...e.meta, meaning: undefined })) },
   csv: {
     type: 'text/csv',
     // Spreadsheets read a time without a zone. The header names the zone.

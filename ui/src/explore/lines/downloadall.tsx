@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { searchTable } from '../../api';
 import { Notice } from '../../parts';
 import { count, plural } from '../../units';
 import type { Shown } from '../shown';
@@ -25,7 +26,8 @@ export function useDownload() {
   useEffect(() => () => current.current?.abort(), []);
 
   const start = async (form: Form, shown: Shown, columns: string[], total: number) => {
-    if (!shown.left && !shown.skipped) return download(form, shown.answer.entries, columns);
+    const { search, table, direction } = shown;
+    if (!shown.left && !shown.skipped && !table?.cut) return download(form, shown.answer.entries, columns);
     current.current?.abort();
     const controller = new AbortController();
     current.current = controller;
@@ -35,9 +37,13 @@ export function useDownload() {
     setJob({ ...state });
     const redraw = setInterval(() => controller.signal.aborted || setJob({ ...state }), 250);
     try {
-      const span = spanOf(shown.start, shown.end, shown.direction);
+      const span = spanOf(shown.start, shown.end, direction);
       const flags = flagsOf(form, columns);
-      for await (const { entries, warnings } of allLines(shown.query, span, flags, controller.signal, shown.limit)) {
+      // Only the store can sort. It warns if a sorted list is longer than its limit.
+      const pages = table
+        ? [searchTable({ q: search!.pipes!.resolved ?? search!.text, direction }, shown, controller.signal)]
+        : allLines(shown.query, span, flags, controller.signal, shown.limit);
+      for await (const { entries, warnings } of pages) {
         parts.push(new Blob([rowsOf(form, entries, columns)]));
         state.lines += entries.length;
         state.warnings = [...new Set([...state.warnings, ...warnings])];

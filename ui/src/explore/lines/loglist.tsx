@@ -2,8 +2,10 @@ import type { ComponentChildren } from 'preact';
 import { useCallback, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Entry } from '../../api';
 import { levelOf } from '../../level';
+import { linkedLine } from '../../links';
 import type { Settings } from '../../store';
 import { localNs } from '../../time';
+import { param } from '../../url';
 import { useZone } from '../../zone';
 import services from '../../servicelabels.json';
 import { conversion } from '../fields/clicks';
@@ -20,9 +22,10 @@ import { Virtual } from './virtual';
 import './lines.css';
 
 interface Props {
-  // query is the one that gave the lines; open is the id of the line that stands beside the list.
+  // query is the one that gave the lines; open is the id of the line that stands beside the list. marked is the time of
+  // the line that the address points at, and hash tells it from others of that time.
   query: string; entries: Entry[]; settings: Settings; change: (s: Partial<Settings>) => void; marked: string; open: string; show: (e: Entry) => void;
-  foot?: ComponentChildren; sortBy: (name: string) => void;
+  hash?: string; foot?: ComponentChildren; sortBy: (name: string) => void;
 }
 
 // A narrow row has its text below the time; see lines.css.
@@ -32,7 +35,7 @@ const shortest = 2000; // characters of a line that is not folded
 const looked = 200; // lines whose names are offered as columns
 
 // LogList shows lines. Up and Down, or K and J, go from line to line, and Enter opens one beside the list.
-export function LogList({ query, entries, settings, change, marked, open, show, foot, sortBy }: Props) {
+export function LogList({ query, entries, settings, change, marked, hash = param('hash'), open, show, foot, sortBy }: Props) {
   const [whole, setWhole] = useState<Set<string>>(new Set());
   const [last, setLast] = useState(''); // the line that had the focus last
   const [menu, setMenu] = useState<MenuAt | null>(null);
@@ -46,6 +49,8 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   }, [entries]);
   const current = useMemo(() => Math.max(0, last ? entries.findIndex((e) => e.id === last) : 0), [entries, last]);
   const shown = useMemo(() => (open ? entries.findIndex((e) => e.id === open) : -1), [entries, open]);
+  const linked = useMemo(() => linkedLine(entries, marked, hash), [entries, marked, hash]);
+  const isMarked = (e: Entry) => (hash ? e === linked : e.ts === marked);
   const find = useMemo(() => matcher(query), [query]);
   const { wrap, time, columns } = settings;
   const cols = useMemo(() => columnsOf(columns, entries, widths), [columns, entries, widths]);
@@ -79,9 +84,9 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   const latest = useRef(show);
   latest.current = show;
   const row = useCallback((e: Entry, i: number) => (
-    <LogRow entry={e} look={look} open={e.id === open} whole={whole.has(e.id)} marked={marked !== '' && e.ts === marked} current={i === current}
+    <LogRow entry={e} look={look} open={e.id === open} whole={whole.has(e.id)} marked={isMarked(e)} current={i === current}
       show={() => { setLast(e.id); latest.current(e); }} unfold={() => setWhole((old) => new Set([...old, e.id]))} />
-  ), [look, open, whole, marked, current]);
+  ), [look, open, whole, linked, hash, current]);
   const low = (e: Entry) => !wrap && !small && e.line.length <= shortest && !(saidBy(e)?.message || e.line).includes('\n') && !meaningOf(e).exception && !meaningOf(e).error;
   const choose = (c: Column, anchor: Element) => setMenu({
     anchor, title: c.name, choices: [
@@ -111,7 +116,7 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
           </Pick>
         </span>
       </div>
-      <Virtual items={entries} estimate={small ? 47 : 20} low={low} idOf={(e) => e.id} label="Log lines" reveal={marked ? (e) => e.ts === marked : undefined}
+      <Virtual items={entries} estimate={small ? 47 : 20} low={low} idOf={(e) => e.id} label="Log lines" reveal={marked ? isMarked : undefined}
         current={current} onCurrent={(i) => setLast(entries[i].id)} follow={shown} onMove={(i) => { if (open && entries[i].id !== open) show(entries[i]); }} foot={foot}
         row={row} />
       {menu && <Menu menu={menu} close={() => setMenu(null)} />}

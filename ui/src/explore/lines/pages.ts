@@ -61,17 +61,20 @@ export async function* allPages(load: Load, whole: Span, allowed: number) {
 }
 
 // linesAround returns the lines from an instant on, with up to `before` lines that precede it in the order of the
-// span. skipped and left say that there may be more lines ahead of the first and behind the last.
+// span. The instant has all its lines, since any of them may be the wanted one. skipped and left say that there may be
+// more lines ahead of the first and behind the last.
 export async function linesAround(load: Load, span: Span, ts: string, before: number, limit: number) {
   const opposite = beyond({ ...span, direction: span.direction === 'backward' ? 'forward' : 'backward' }, ts);
-  const [ahead, behind] = await Promise.all([
-    isEmpty(opposite) ? { entries: [], warnings: [] } : load(opposite, before),
-    load(from(span, ts), limit),
-  ]);
+  const first = (part: Span, n: number) => (isEmpty(part) ? { entries: [], warnings: [] } : load(part, n));
+  const [ahead, ...rest] = await Promise.all([first(opposite, before), first(from(span, ts), limit)]);
+  if (rest[0].entries[limit - 1]?.ts === ts) {
+    const instant = await allPages(load, { ...span, start: ts, end: next(ts) }, limit).next();
+    rest.splice(0, 1, instant.value!, await first(beyond(span, ts), limit));
+  }
   return {
-    entries: [...ahead.entries.toReversed(), ...behind.entries],
-    warnings: [...new Set([...ahead.warnings, ...behind.warnings])],
+    entries: [...ahead.entries.toReversed(), ...rest.flatMap((part) => part.entries)],
+    warnings: [...new Set([ahead, ...rest].flatMap((part) => part.warnings))],
     skipped: ahead.entries.length >= before,
-    left: behind.entries.length >= limit,
+    left: rest.at(-1)!.entries.length >= limit,
   };
 }

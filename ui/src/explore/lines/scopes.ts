@@ -11,7 +11,7 @@ export interface ContextScope {
 
 const processAttribute = /(^|_)(pod|pod_name|host|host_name|node|node_name|instance|instance_id|thread|thread_name)$/;
 
-export const streamSelector = ({ labels }: Entry) =>
+export const streamSelector = ({ labels }: Pick<Entry, 'labels'>) =>
   `{${Object.entries(labels)
     .map(([name, value]) => `${name}=${quote(value)}`)
     .join(', ')}}`;
@@ -21,9 +21,10 @@ export function contextScopes(entry: Entry): ContextScope[] {
   const all = `{${serviceLabelOf(entry.labels)}=~".+"}`;
   const scopes = [
     { text: 'the same stream', query: streamSelector(entry) },
-    ...Object.entries(entry.labels).map(([name, value]) => ({
+    ...Object.entries(entry.labels).map(([name, value], _, labels) => ({
       text: `${name} ${value}`,
-      query: `{${name}=${quote(value)}}`,
+      // The empty filter tells the scope of a stream's only label from the scope of that stream.
+      query: `{${name}=${quote(value)}}${labels.length > 1 ? '' : ' |= ""'}`,
     })),
     ...attributesOf(entry)
       .filter(([name]) => processAttribute.test(name))

@@ -12,7 +12,7 @@ import { requestInFields } from '../lines/request';
 import { longest, partsOf, type Part } from './trace';
 import './trace.css';
 
-interface Props { ids: string[]; entries: Entry[]; cut: boolean; current: string; show: (e: Entry) => void; back: () => void; run: (query: string) => void }
+interface Props { ids: string[]; entries: Entry[]; cut: boolean; current?: string; show: (e: Entry) => void; back: () => void; run: (query: string) => void }
 
 const scale = [0, 0.25, 0.5, 0.75];
 const time = (ms: number) => (ms === 0 ? '0' : seconds(ms / 1e3));
@@ -54,7 +54,7 @@ export function TraceView({ ids, entries, cut, current, show, back, run }: Props
         <li class="th" aria-hidden="true"><span>Service</span><span>Message</span><span class="num">Start, ms</span><span class="num">Duration</span><span class="scale">{scale.map((s) => <i key={s}>{time(s * span)}</i>)}</span></li>
         {parts.map((p) => {
           return (
-            <li key={p.entry.id} class={p.coarse ? `${p.level} coarse` : p.level} aria-current={p.entry.ts === current || undefined} onClick={() => show(p.entry)}>
+            <li key={p.entry.id} class={p.coarse ? `${p.level} coarse` : p.level} aria-current={p.entry.id === current || undefined} onClick={() => show(p.entry)}>
               <button class="who cut" title={p.who} style={{ paddingLeft: `${p.depth * 12}px` }} aria-label={`${p.who}, ${p.level}: open line`}>{p.who}</button>
               <Message part={p} ids={ids} />
               <span class="num">{p.coarse && '≈ '}+{count(Math.round(p.began))}</span><span class="num">{p.took ? `${count(Math.round(p.took))} ms` : ''}</span>
