@@ -190,6 +190,9 @@ func (p *parser) items(item func()) {
 	}
 }
 
+// TextInPipe begins the error for text after a complete pipe. The web page then offers to move that text.
+const TextInPipe = "unexpected text in the "
+
 // pipes reads the pipes of a search. In a subsearch it stops before the pipe fields.
 func (p *parser) pipes(inner bool) (out Pipes) {
 	for !(inner && fieldsPipe.MatchString(p.rest())) && strings.HasPrefix(p.rest(), "|") {
@@ -246,7 +249,7 @@ func (p *parser) pipes(inner bool) (out Pipes) {
 		}
 
 		if !p.pipeEnded() {
-			p.fail(p.pos, "unexpected text in the "+Phrase(name)+" pipe", restHint(name, p.rest()))
+			p.fail(p.pos, TextInPipe+Phrase(name)+" pipe", restHint(name, p.rest()))
 		}
 		out.Written = append(out.Written, p.since(from))
 	}

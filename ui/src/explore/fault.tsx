@@ -1,5 +1,6 @@
-import { didYouMean, stringCompared } from './messages.json';
+import { didYouMean, stringCompared, textInPipe } from './messages.json';
 import { Notice } from '../parts';
+import { endOfFilters, firstPipe, strings } from '../search/terms';
 import type { Range } from '../time';
 import { shortened } from '../toolong';
 import type { Asked } from './asked';
@@ -14,13 +15,24 @@ function withUnit({ message, query }: Fault): { advice: string; query: string } 
   return { advice: `${name} has a unit, as in ${value}. Write unwrap ${convert}(${name}).`, query: query.replace(unwrap, `$1${convert}($2)`) };
 }
 
-// corrected is the query with the word that the store proposes.
-function corrected({ message, query }: Fault): string {
+// termsMoved puts the terms that were typed into a pipe before all pipes. The store has stumbled within their first word.
+function termsMoved(query: string, offset: number): string {
+  const from = query.slice(0, offset).search(/[\w.@-]*$/), pipes = endOfFilters(query);
+  const [terms] = new RegExp(`(${strings.source}|[^|])*`).exec(query.slice(from))!, filters = query.slice(0, pipes).trim();
+  if (pipes < 0 || pipes > from || firstPipe(`| ${terms}`) === 0) return '';
+  const where = filters.replace(strings, '').includes('|') ? '| where ' : '';
+  return `${filters} ${where}${terms.trim()} ${query.slice(pipes, from)}${query.slice(from + terms.length)}`.trim();
+}
+
+// corrected is the query with the word that the store proposes, or with its terms in their place.
+export function corrected({ message, query }: Fault): string {
   const word = /^([\w|=~!<>]+)\?/.exec(message.split(didYouMean)[1])?.[1], at = /line (\d+), col (\d+)/.exec(message);
   if (at && message.includes(stringCompared)) return query.replace(/([<>]=?|==)\s*"([\d.]+\w*)"/, '$1 $2');
-  if (!word || !at) return '';
+  if (!at) return '';
   const lines = query.split('\n'), line = Number(at[1]) - 1, col = Number(at[2]) - 1;
   if (lines[line] === undefined) return '';
+  if (message.includes(textInPipe)) return termsMoved(query, [...lines.slice(0, line), [...lines[line]].slice(0, col).join('')].join('\n').length);
+  if (!word) return '';
   lines[line] = lines[line].slice(0, col) + lines[line].slice(col).replace(/^\w+|^[^\w\s]+/, word);
   return lines.join('\n');
 }
