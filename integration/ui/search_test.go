@@ -29,3 +29,11 @@ func TestUIOffers(t *testing.T) {
 	p.Start()
 	pageTests(t, "offers.test.mjs", "UI_URL="+p.URL)
 }
+
+// TestUIValues tests that clicks lead to just their lines, and that old or incomplete data say so.
+func TestUIValues(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "values.test.mjs", "UI_URL="+p.URL)
+}

@@ -1,7 +1,7 @@
 import type { ComponentType } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useFiring } from './alerts/firing';
-import { json } from './api';
+import { json, noTenant } from './api';
 import { Help, helpWanted } from './explore/editor/openhelp';
 import { useKeys } from './explore/keys';
 import { HomePage } from './home/home';
@@ -13,7 +13,7 @@ import { AlertPanel } from './saved/alert';
 import { SessionNotice } from './session';
 import { applyTheme, loadSettings, saveSettings, type Settings } from './store';
 import { TenantForm, UserButton, useTenantWanted } from './tenant';
-import { address, go, usePlace, type Place } from './url';
+import { address, go, param, usePlace, type Place } from './url';
 import { useZone } from './zone';
 
 const Explore = later(() => import('./explore/explore').then((m) => m.Explore)), OperatePage = later(() => import('./operate/operate').then((m) => m.OperatePage));
@@ -52,12 +52,13 @@ export function App() {
   }, [theme]);
   useEffect(() => { json<{ version: string }>('/loki/api/v1/status/buildinfo').then((b) => setVersion(b.version), () => undefined); }, []);
   useEffect(() => {
-    // A slash puts the cursor into the query bar, as in other search pages.
+    // A slash puts the cursor at the end of the query, as in other search pages.
     const on = (e: KeyboardEvent) => {
       const el = document.activeElement as HTMLElement | null;
       if (e.key !== '/' || e.ctrlKey || e.metaKey || el?.isContentEditable || /INPUT|TEXTAREA|SELECT/.test(el?.tagName ?? '')) return;
       const editor = document.querySelector<HTMLElement>('.cm-content, .editor .plain');
       if (editor) { e.preventDefault(); editor.focus(); }
+      if (editor?.isContentEditable) getSelection()!.collapse(editor, editor.childNodes.length);
     };
     addEventListener('keydown', on);
     return () => removeEventListener('keydown', on);
@@ -71,20 +72,22 @@ export function App() {
   const [helps, setHelps] = useState(false);
   useKeys({ '?': () => setHelps(!helps), Escape: () => { if (!helps) return false; setHelps(false); } });
   useEffect(() => { const on = () => setHelps((now) => !now); addEventListener(helpWanted, on); return () => removeEventListener(helpWanted, on); }, []);
-  // The rail leads back to the last scope of the first page, and from there to the lines of that scope.
-  const scope = useRef('');
+  // The rail leads back to the last scope of the first page, and from there to the lines of that scope. The time range stays.
+  const scope = useRef(''), range = useRef({ from: '', to: '' });
+  if (page === 'services' || param('from')) range.current = { from: param('from'), to: param('to') };
   if (page === 'services') scope.current = scopeSelector();
   const linkTo = (id: string) => {
-    if (scope.current && id === 'services') return address(id, { scope: scope.current });
-    return scope.current && id === 'explore' && page === 'services' ? address(id, { q: `${scope.current} *` }) : `#/${id}`;
+    if (id === 'services') return address(id, { scope: scope.current, ...range.current });
+    return scope.current && id === 'explore' && page === 'services' ? address(id, { q: `${scope.current} *`, ...range.current }) : `#/${id}`;
   };
-  const [, , Current] = pages[page], firing = useFiring().alerts.length;
+  const [, , Current] = pages[page], { alerts: firing, doubt } = useFiring();
+  const dot = firing.length ? alerts(firing.length) : doubt && doubt !== noTenant && `Alerts may be firing. ${doubt}`;
   return (
     <>
       <SessionNotice />
       <nav class="rail" aria-label="Pages">
         <a class="home" href="#/" aria-label="logstore" title={version && `logstore ${version}`}><Mark /></a>
-        {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={linkTo(id)} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'alerts' && firing > 0 && <span class="dot" role="img" aria-label={alerts(firing)} title={alerts(firing)} />}</a>)}
+        {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={linkTo(id)} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'alerts' && dot && <span class={firing.length ? 'dot' : 'dot unsure'} role="img" aria-label={dot} title={dot} />}</a>)}
         <span class="grow" />
         <UserButton open={wanted} toggle={() => setWanted(!wanted)} />
         <button aria-expanded={helps} aria-label="Help and shortcuts" title="Help and shortcuts (?)" onClick={() => setHelps(!helps)}><Icon name="circle-question-mark" /></button>
