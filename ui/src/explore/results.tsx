@@ -4,6 +4,7 @@ import type { Compared } from '../changed/open';
 import { Icon } from '../icons/icon';
 import { inAddress } from '../instants';
 import { levels, type Level } from '../level';
+import { linkedLine } from '../links';
 import { logPart } from '../logql';
 import { later } from '../later';
 import { Notice } from '../parts';
@@ -93,7 +94,7 @@ export function Results(props: Props) {
   // Without a rise of errors, the whole time is compared with the time before it.
   const compareTimes = () => { const { start, end } = (bars && rise(bars)) ?? shown; if (!props.compared) props.changed(start, end); };
   const newest = direction === 'backward' ? 'newest' : 'oldest';
-  const lost = marked !== '' && asked.hash !== '' && !stale && !entries.some((e) => e.ts === marked);
+  const lost = marked !== '' && asked.hash !== '' && !stale && !linkedLine(entries, marked, asked.hash);
   return (
     <>
       {bars?.length && (total || was.bars || kept) ? <Histogram bars={bars} was={was.bars} kept={kept} adds={adds} pick={pick} zoom={zoom} changed={props.changed} compared={props.compared} compare={compare} /> : bars === undefined && <Counting />}
@@ -109,7 +110,7 @@ export function Results(props: Props) {
             {!top && <button class="b quiet" title="Reverse the order" onClick={() => to({ direction: direction === 'backward' ? 'forward' : 'backward' })}>{direction === 'backward' ? 'Newest first' : 'Oldest first'}</button>}
             {(top || numbers.length > 0) && <FieldPick icon="arrow-down-wide-narrow" label="Sort by" text={top && `${lowest ? 'Lowest' : 'Highest'} ${top} first`} fields={numbers} none="Time" pick={(f) => (f ? sortBy(f.name, f) : acts.pipe(''))} />}
             <button class="b quiet" title="Wrap long lines" aria-pressed={settings.wrap} onClick={() => change({ wrap: !settings.wrap })}><Icon name="text-wrap" /><span class="spare">Wrap</span></button>
-            {pipes?.limit ? <Save what="these lines" save={(form) => download(form, entries, settings.columns)} /> : <Save what={`all ${total > 1 ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />}
+            {pipes?.limit ? <Save what="these lines" save={(form) => download(form, entries, settings.columns)} /> : <Save what={top ? `the lines with the ${lowest ? 'lowest' : 'highest'} ${top}` : `all ${total > 1 ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, top ? 0 : total)} />}
           </span>
         )}
       </div>
