@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { json, ns, type Series, type Times } from '../api';
 import { instant } from '../explore/table/groups';
-import { isMetric } from '../logql';
+import { isMetric, withVariables } from '../logql';
 import { type Search, searchOf } from '../search/refine';
 import { niceStep } from '../time';
 import { type Form, loadValues, type Meaning, rulePath } from './meaning';
@@ -51,7 +51,7 @@ export function usePreview(input: Form, expr: string | undefined, start: number,
     const ask = (form: Form) => draft(form, { expr, start: ns(start), end: ns(end) }, stop.signal);
     const run = async () => {
       const metric = isMetric(input.q);
-      const q = metric ? input.q.replace(/\$__(step|auto|interval|range)/g, '5m') : input.q.trim();
+      const q = metric ? withVariables(input.q, '5m', 'step|auto|interval|range') : input.q.trim();
       const { window, when } = input;
       const same = preview?.of.q === input.q && preview.of.when === when && preview.of.window === window;
       const known = same ? preview : undefined;
