@@ -11,6 +11,7 @@ import (
 	"logstore/internal/didyoumean"
 	"logstore/pkg/auth"
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/ruler"
 )
@@ -38,6 +39,10 @@ func TestMessagesOfThePage(t *testing.T) {
 		"members":          completeness.MembersMark,
 		"undelivered":      ruler.WarnUndelivered,
 	})
-	f("explore", map[string]string{"didYouMean": didyoumean.HintPrefix, "stringCompared": syntax.StringCompared})
+	f("explore", map[string]string{
+		"didYouMean":     didyoumean.HintPrefix,
+		"stringCompared": syntax.StringCompared,
+		"textInPipe":     searchexpr.TextInPipe,
+	})
 	f("saved", map[string]string{"conflict": ruler.ErrConflict.Error() + ": "})
 }

@@ -17,7 +17,7 @@ before(async () => {
 
 test('a query becomes a command and a panel', () => {
   const shell = command(query, { from: 'now-6h', to: 'now' }).replace('logstore query', 'printf "%s\\n"');
-  assert.deepEqual(execFileSync('sh', ['-c', shell], { encoding: 'utf8' }).trimEnd().split('\n'), ['-addr=http://logs', '-since=6h', query]);
+  assert.deepEqual(execFileSync('sh', ['-c', shell], { encoding: 'utf8' }).trimEnd().split('\n'), ['-addr=http://logs', '-since=6h', '-limit=0', '-timezone=UTC', query]);
   const panel = JSON.parse(grafanaPanel(query, 'Late'));
   assert.deepEqual([panel.type, panel.title, panel.targets[0].expr], ['logs', 'Late', query]);
   // What the schema of Grafana's panels demands, and may not be left out.
@@ -72,7 +72,7 @@ test('a query is saved under a name, and a colleague opens its link', async () =
   assert.deepEqual(await look(page, 'save'), []);
   const copied = async (name, said) => { await menu.getByRole('button', { name }).click(); await menu.getByText(said).waitFor(); return page.evaluate(() => navigator.clipboard.readText()); };
   assert.equal(JSON.parse(await copied('Copy as Grafana panel', /^Panel copied/)).title, 'Late orders');
-  assert.match(await copied('Copy as command', 'Command copied.'), /^logstore query -addr=\S+ -since=3h '/);
+  assert.match(await copied('Copy as command', 'Command copied.'), /^logstore query -addr=\S+ -since=3h -limit=0 -timezone=UTC '/);
   const link = await copied('Copy link', 'Link copied.');
   await page.keyboard.press('Escape');
   await menu.waitFor({ state: 'detached' });
