@@ -47,5 +47,11 @@ func (e *Evaluator) TestAlert(ctx context.Context, index int, now time.Time) Due
 		FiredAt:     now.Add(-testAlertAge),
 		ValidUntil:  now.Add(testAlertLifetime),
 	}
-	return DueAlert{Alert: a, Link: st.link(&Alert{ActiveAt: now}, now, e.offset())}
+	// The alert has no series, so its link shows all of the rule, and not the group that lacks every label.
+	link := st.link(&Alert{ActiveAt: now}, now, e.offset())
+	link.Group = ""
+	if source, ok := countedSource(st.expr, labels.EmptyLabels()); ok {
+		link.Lines = source.query.String()
+	}
+	return DueAlert{Alert: a, Link: link}
 }

@@ -24,3 +24,16 @@ func TestTestAlert(t *testing.T) {
 	require.Greater(t, epoch.Sub(first.FiredAt), groupWait, "it is notified at once")
 	require.Less(t, first.ValidUntil.Sub(epoch), groupWait, "it has ended before a real alert is notified")
 }
+
+func TestLinkOfATestAlertShowsAllGroups(t *testing.T) {
+	link := func(expr string) Link {
+		g := Group{Rules: []Rule{{Alert: "A", Expr: expr}}}
+		return NewEvaluator(g, watch(t, Group{}, 0).e.opts).TestAlert(t.Context(), 0, epoch).Link
+	}
+	counted := link(`sum by (service_name) (count_over_time({env="prod"} |= "error" [5m])) > 0`)
+	require.Equal(t, `{env="prod"} |= "error"`, counted.Lines)
+
+	measured := link(`max_over_time({env="prod"} | unwrap took [5m]) by (route) > 1`)
+	require.Empty(t, measured.Lines)
+	require.Empty(t, measured.Group)
+}
