@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"logstore/pkg/auth"
@@ -27,11 +28,15 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	p := a.params(r)
+	if rule.Range = p.interval(search.ReplayedTime); p.err != nil {
+		return p.err
+	}
 
 	var out search.Audit
 	r, warnings := withWarnings(r)
 	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-		out, err = search.AuditRule(ctx, a.deps.Querier, rule, time.Now())
+		out, err = search.AuditRule(ctx, a.deps.Querier, rule, time.Unix(0, p.now))
 		return refusedAsBadRequest(err)
 	})
 	if err != nil {
@@ -39,9 +44,9 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 	}
 	// Lines that an incomplete result lacks would look like lines that have stopped.
 	if incomplete := warnings.List(); len(incomplete) > 0 {
-		out.Unchecked = cmp.Or(out.Unchecked, incomplete[0])
+		out.Unchecked = cmp.Or(out.Unchecked, strings.Join(incomplete, "; "))
 		out.Warnings = out.Warnings[:0]
-		out.Summary, out.Firings = "", out.Firings[:0]
+		out.Summary, out.Firings, out.Replayed = "", out.Firings[:0], nil
 		if warning := search.NeverFires(expr); warning != "" {
 			out.Warnings = append(out.Warnings, warning)
 		}

@@ -12,6 +12,7 @@ import (
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/membudget"
 	"logstore/internal/redact"
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/engine"
@@ -27,18 +28,21 @@ import (
 // selectors, audit_fields.go in the stages, audit_levels.go in both, and never_fires.go in the text alone.
 
 const (
-	// auditedTime is how far back lines are looked up, and replayedTime how far back the rule is evaluated.
-	auditedTime  = 7 * 24 * time.Hour
-	replayedTime = 24 * time.Hour
+	// auditedTime is how far back lines are looked up.
+	auditedTime = 7 * 24 * time.Hour
+	// ReplayedTime is how far back a rule is evaluated by default.
+	ReplayedTime = 24 * time.Hour
 	// auditStep is the resolution of the lookups.
 	auditStep = 5 * time.Minute
 )
 
 // Audit is the result of AuditRule. Its lists are not nil.
 type Audit struct {
-	// Summary says how often an alerting rule would have fired in the last day, and Firings when.
-	Summary string             `json:"summary,omitempty"`
-	Firings []rules.FiredAlert `json:"firings"`
+	// Summary says how often an alerting rule would have fired, and Firings when. Replayed is nil if the replay
+	// cannot tell.
+	Summary  string             `json:"summary,omitempty"`
+	Firings  []rules.FiredAlert `json:"firings"`
+	Replayed *Replayed          `json:"replayed,omitempty"`
 	// Facts describe what the rule sees, also if nothing is wrong.
 	Facts []string `json:"facts"`
 	// Warnings have the evidence that the rule cannot do its job, each with the likely cure.
@@ -47,11 +51,20 @@ type Audit struct {
 	Unchecked string `json:"unchecked,omitempty"`
 }
 
+// Replayed has the figures of an audit's summary.
+type Replayed struct {
+	// Since is the first evaluation, and Count the number of all firings, listed or not.
+	Since time.Time `json:"since"`
+	Count int       `json:"count"`
+}
+
 // AuditedRule is a rule with the settings under which the ruler runs it.
 type AuditedRule struct {
 	// Group has only that rule.
 	Group   rules.Group
 	Options rules.Options
+	// Range is the time to replay. The zero value stands for the last ReplayedTime.
+	Range model.Interval
 }
 
 // AuditStore answers the lookups of an audit. *querier.Querier implements it.
@@ -97,28 +110,31 @@ func AuditRule(ctx context.Context, s AuditStore, rule AuditedRule, now time.Tim
 	}
 
 	// If the caller may not run the rule, nothing is looked up.
-	fires, failure := a.evaluate(text, expr, week.End)
+	holds, failure := a.evaluate(text, expr, week.End-int64(rule.Options.OffsetOf(&rule.Group)))
+	refused := a.err
 	awaited := awaitedSilence(expr)
 	syntax.Walk(expr, func(e syntax.Expr) {
 		if r, ok := e.(*syntax.RangeAggregation); ok {
 			a.ctx = querier.WithInternalQueries(ctx, r.Query.String())
 			// A rule that fires, or that reads the time of the last line, may be about streams that stop.
-			a.checkRange(r, awaited[r], fires || r.Unwrap.IsTimestamp())
+			a.checkRange(r, awaited[r], holds && isCondition(expr) || r.Unwrap.IsTimestamp())
 		}
 	})
-	if failure != nil { // It comes first, because it stays true if the replay cannot be run.
-		a.warnOfFailure(expr, failure)
+	// The replay needs less than the week, so it may succeed although a lookup has failed.
+	unchecked, r := a.err, a.newReplay(rule, expr, oldest)
+	apart, release := membudget.Apart(ctx) // Its values must leave room for the checks that follow.
+	a.user, a.err = apart, refused
+	failure = cmp.Or(failure, r.run(holds))
+	a.user = ctx
+	release()
+	unchecked, a.err = cmp.Or(unchecked, a.err), nil
+	if failure != nil { // It stays true if a later query could not be run.
+		a.warnOfFailure(expr, failure, r.period())
 	}
-	hasValues, err := a.replayDay(rule, expr)
-	if failure == nil && err != nil {
-		unchecked := a.err // The failure stays true if a later query could not be run.
-		a.err = nil
-		a.warnOfFailure(expr, err)
-		a.err = cmp.Or(unchecked, a.err)
-	}
+	a.err = cmp.Or(unchecked, a.err)
 	a.checkComparisons(expr)
 	// Two sides do match if the lines lack the labels in which the sides differ.
-	if warning := neverFires(expr, !hasValues); warning != "" {
+	if warning := neverFires(expr, !r.hasValues && !holds && r.first == r.wanted); warning != "" {
 		a.out.Warnings = append(a.out.Warnings, warning)
 	}
 	if a.err != nil {
@@ -231,12 +247,12 @@ func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bo
 		}
 	}
 	own := queryOf(matchers, nil, r.Query.Stages...)
-	if mayBeSilent {
-		return
-	}
 	var isRespelt bool
-	a.briefly("the spelling of their levels", func() { isRespelt = a.warnOfLevel(r.Query, last) })
-	if isRespelt || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
+	if !mayBeSilent {
+		a.briefly("the spelling of their levels", func() { isRespelt = a.warnOfLevel(r.Query, last) })
+	}
+	namesMetadata := a.warnOfMetadata(r.Query.Matchers, streams)
+	if mayBeSilent || isRespelt || namesMetadata || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
 		return
 	}
 	a.checkNeeds(own, r.Unwrap)
@@ -350,11 +366,11 @@ func (a *auditor) ask(ctx context.Context, req engine.MetricRequest) (_ engine.V
 	return res.Value, nil
 }
 
-func (a *auditor) evaluate(text string, expr syntax.SampleExpr, at int64) (fires bool, failure error) {
+func (a *auditor) evaluate(text string, expr syntax.SampleExpr, at int64) (hasSeries bool, failure error) {
 	query := engine.Query{Text: text, Expr: expr, Start: at, End: at}
 	value, failure := a.ask(a.user, engine.MetricRequest{Query: query, Instant: true})
 	vector, _ := value.(engine.Vector)
-	return len(vector) > 0 && isCondition(expr), failure
+	return len(vector) > 0, failure
 }
 
 // isCondition reports whether an expression filters its series, unlike that of a recording rule.
@@ -364,7 +380,7 @@ func isCondition(expr syntax.SampleExpr) bool {
 }
 
 // warnOfFailure names the stage that has failed, if the newest line with an error shows it.
-func (a *auditor) warnOfFailure(expr syntax.SampleExpr, failure error) {
+func (a *auditor) warnOfFailure(expr syntax.SampleExpr, failure error, period string) {
 	reason, _, _ := strings.Cut(failure.Error(), "\n")
 	reason = truncate.Prefix(strings.TrimSuffix(redact.Places(reason), "."), 200)
 	cure := "Aggregate by fewer labels, or by those on which both sides match."
@@ -377,7 +393,7 @@ func (a *auditor) warnOfFailure(expr syntax.SampleExpr, failure error) {
 			}
 		})
 	}
-	a.warn("It failed in the last day: %s. %s", reason, cure)
+	a.warn("It failed in %s: %s. %s", period, reason, cure)
 }
 
 func (a *auditor) lastError(r *syntax.RangeAggregation) string {

@@ -9,308 +9,149 @@ import (
 	"slices"
 	"time"
 
+	prommodel "github.com/prometheus/common/model"
+
 	"logstore/internal/english"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 	"logstore/pkg/querier"
 	"logstore/pkg/ruler/rules"
 )
 
-// This file has the part of an audit that evaluates the rule over the last day. Range queries supply the values, and
-// the ruler's own states decide when an alert fires.
+// This file has the part of an audit that evaluates the rule over a time range, at the rule's interval. Range queries
+// supply the values, and the ruler's own states decide when an alert fires.
 
 const (
-	// maxFirings is the most firings that an audit lists.
-	maxFirings = 1000
-	// maxReplayedPoints bounds the time and memory of a replay. It allows for 500 alerts that fire all day.
-	maxReplayedPoints = 1_000_000
-	// templatePoints is the number of points that take as long as the expansion of a template.
-	templatePoints = 20
-	// longStep is the step from which a replay ends now, and not at a multiple of the step.
-	longStep = 2 * time.Hour
-	// leastWindowStep is the shortest step at which the lines between the windows of a rule are read.
-	leastWindowStep = 10 * time.Second
-	// stepsAtOnce is the number of steps of one query. A day of minutes takes four queries.
+	// maxReplayedSteps allows for a day of seconds, and maxReplayedPoints for 500 alerts that fire all day.
+	maxReplayedSteps, maxReplayedPoints = 100_000, 1_000_000
+	// pointTime is what the states need for a point at most. The expansion of a template counts as templatePoints.
+	pointTime, templatePoints = 10 * time.Microsecond, 20
+	// pointBytes is the memory of a point, and seriesBytes that of a series with its alert, without their labels.
+	pointBytes, seriesBytes = 16, 400
+	// stepsAtOnce is the usual number of steps of one query. A day of minutes takes four queries.
 	stepsAtOnce = 361
 )
 
-// replay evaluates a rule at each step from start to end. These are the times of its queries, without its offset.
+// replay evaluates a rule at each step from first to last. Step n queries the time n * every, counted from 1970.
 type replay struct {
 	*auditor
-	rule       AuditedRule
-	text       string
-	start, end time.Time
-	step       time.Duration
-	// day names the time that is replayed.
-	day string
-	// results has the result of each query at all steps.
+	rule        AuditedRule
+	expr        syntax.SampleExpr
+	every       time.Duration
+	first, last int64
+	// wanted is what first would be if the replay could afford any number of steps.
+	wanted int64
+	// results has the result of each query that the states have asked for.
 	results map[string]replayed
-	// hasSamples is set if the rule has had a result at some step.
-	hasSamples bool
-	// skipped is the failure of the lines that were left out of a value.
-	skipped error
+	// hasValues is set if the rule, or the value that it compares, has had a series at some step.
+	hasValues bool
 }
 
+// replayed has the result of a query at all steps, or the error that the ruler would get.
 type replayed struct {
-	samples map[int64][]rules.Sample
+	// starts has the first step of each part. The newest part comes first.
+	starts  []int64
+	parts   []engine.Matrix
 	failure error
 }
 
-var errTooManyPoints = errors.New("too many samples")
-
-// replayDay runs the replay at the rule's interval, or at a longer step if its results are too large for that.
-func (a *auditor) replayDay(rule AuditedRule, expr syntax.SampleExpr) (hasValues bool, failure error) {
-	interval := rule.Options.IntervalOf(&rule.Group)
-	const leastStep = replayedTime / querier.MaxPoints
-	longestStep := shortestWindow(expr) // Longer steps would pass over the very incident that is too large.
-	facts, earlier := len(a.out.Facts), a.err
-	user := a.user
-	step := interval * (leastStep/interval + 1)
-	for ; ; step = min(5*step, longestStep) {
-		if step != interval {
-			a.fact("A day has too many samples, so the rule was replayed every %s instead of every %s.", step, interval)
-		}
-		ctx, release := membudget.Apart(user) // The results of a failed attempt must leave room for the next.
-		a.user = ctx
-		var err error
-		hasValues, err = a.newReplay(rule, expr, step).run(expr)
-		failure = cmp.Or(failure, err)
-		a.user = user
-		release()
-		if earlier != nil || !isTooLarge(a.err) || step >= longestStep {
-			break
-		}
-		a.out.Facts = a.out.Facts[:facts]
-		a.err = nil
+func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, oldestVisible int64) *replay {
+	now, offset := a.interval.End, int64(rule.Options.OffsetOf(&rule.Group))
+	rule.Range = cmp.Or(rule.Range, model.Interval{Start: now - int64(ReplayedTime), End: now})
+	r := &replay{auditor: a, rule: rule, expr: expr, results: map[string]replayed{}}
+	r.every = rule.Options.IntervalOf(&rule.Group)
+	// A window that max_query_lookback hides in part would see too few lines. Yet the newest step is always replayed,
+	// and so is the last day if the lookback shows a week.
+	start, always := rule.Range.Start, r.timeOf(r.stepAt(now-offset)).UnixNano()
+	if a.seesWeek() {
+		always = now - int64(ReplayedTime)
 	}
-	if errors.Is(a.err, errTooManyPoints) {
-		a.out.Summary = "Its condition held for too many series to replay them."
-		a.err = nil
-		if failure == nil { // So many series may well exceed their limit.
-			failure = a.newReplay(rule, expr, step).countSeries(expr)
-		}
-		return true, failure
+	for _, agg := range rangesIn(expr) {
+		start = max(start, min(always, max(0, oldestVisible)+int64(agg.Range+agg.Offset)))
 	}
-	return hasValues, failure
-}
-
-func isTooLarge(err error) bool {
-	return errors.Is(err, engine.ErrMaxMemory) || errors.Is(err, membudget.ErrFull) || errors.Is(err, errTooManyPoints)
-}
-
-func shortestWindow(expr syntax.SampleExpr) time.Duration {
-	window := replayedTime
-	for _, r := range rangesIn(expr) {
-		window = min(window, r.Range)
-	}
-	return window
-}
-
-// coveringStep returns the step at which an audit reads all lines of a rule.
-func coveringStep(expr syntax.SampleExpr) time.Duration {
-	return min(auditStep, max(shortestWindow(expr), leastWindowStep))
-}
-
-// stepAtOrBefore returns the last step up to a time in nanoseconds. The querier counts the steps from 1970.
-func stepAtOrBefore(ns int64, step time.Duration) time.Time {
-	return time.Unix(0, ns-ns%int64(step)).UTC()
-}
-
-// finer returns a replay with shorter steps, whose windows cover the day, or else r. The ruler's windows lie elsewhere
-// in each interval, so it may meet what those of r divide or leave out.
-func (r *replay) finer(expr syntax.SampleExpr) *replay {
-	if step := coveringStep(expr); step < r.step && !syntax.IsScalar(expr) {
-		return r.newReplay(r.rule, expr, step)
-	}
+	r.wanted, r.last = r.stepAt(start-1)+1, r.stepAt(min(rule.Range.End, now)-offset)
+	r.first = max(r.wanted, r.last-maxReplayedSteps+1)
 	return r
 }
 
-func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, step time.Duration) *replay {
-	// A window that max_query_lookback hides in part would see too few lines, and so would a step in the future.
-	earliest := a.interval.End - int64(replayedTime)
-	if !a.seesWeek() {
-		for _, r := range rangesIn(expr) {
-			earliest = max(earliest, a.interval.Start+int64(r.Range+r.Offset))
-		}
+// stepAt returns the last step up to a time in nanoseconds.
+func (r *replay) stepAt(ns int64) int64 { return model.FloorDiv(ns, int64(r.every)) }
+
+func (r *replay) timeOf(step int64) time.Time { return time.Unix(0, step*int64(r.every)).UTC() }
+
+// period names the time that is replayed.
+func (r *replay) period() string {
+	start, end := r.rule.Range.Start, min(r.rule.Range.End, r.interval.End)
+	isCut := r.first > r.stepAt(start-1)+1
+	if isCut {
+		start = min(r.timeOf(r.first).UnixNano(), end-int64(r.every))
 	}
-	day := "the last day"
-	if length := a.interval.End - earliest; length < int64(replayedTime-time.Minute) {
-		day = visiblePeriod(max(length, int64(step)))
+	length := roughly(end - start)
+	switch {
+	case r.interval.End-end > int64(10*time.Minute):
+		return fmt.Sprintf("the %s before %s", length, r.when(end))
+	case isCut && r.first == r.wanted:
+		return visiblePeriod(end - start)
 	}
-	latest := a.interval.End - int64(rule.Options.OffsetOf(&rule.Group))
-	end := stepAtOrBefore(latest, step)
-	if step >= longStep { // The ruler may run it at any minute, and the last multiple may be most of a day ago.
-		end = time.Unix(0, latest).UTC().Truncate(time.Millisecond)
-		earliest -= int64(time.Millisecond)
-	}
-	return &replay{
-		auditor: a,
-		rule:    rule,
-		text:    rule.Group.Rules[0].Expr,
-		start:   end.Add(-max(0, end.Sub(time.Unix(0, earliest))).Truncate(step)),
-		end:     end,
-		step:    step,
-		day:     day,
-		results: map[string]replayed{},
-	}
+	return "the last " + cmp.Or(map[string]string{"1h": "hour", "1d": "day", "1w": "week"}[length], length)
 }
 
-// matrix runs a query at all steps, and expects so many templates for each point. A series may be in it several times.
-func (r *replay) matrix(
-	ctx context.Context, text string, expr syntax.Expr, templates int,
-) (all engine.Matrix, failure error) {
+// load runs a query at all steps, and expects so many templates for each point. It begins with the newest steps, and
+// moves r.first to where it can afford no more. It leaves over half of the memory and of the time to later work.
+func (r *replay) load(ctx context.Context, text string, expr syntax.Expr, templates int) (result replayed) {
+	memory, began, allowed := membudget.Of(ctx), time.Now(), time.Hour
+	if deadline, ok := ctx.Deadline(); ok {
+		allowed = deadline.Sub(began) / 3 // The last query may overrun it.
+	}
+	pointsLeft := min(maxReplayedPoints, int64(allowed/pointTime)) / int64(1+templatePoints*templates)
+	bytesLeft := (memory.Limit() - memory.Held()) / 2
+
 	// The memory of a query grows with its steps times its series, but each query reads a whole window again.
-	length := stepsAtOnce * min(r.step, replayedTime)
+	windowSteps := int64(1)
 	for _, agg := range rangesIn(expr) {
-		length = max(length, agg.Range)
+		windowSteps = min(max(windowSteps, int64(agg.Range/r.every)+2), querier.MaxPoints)
 	}
-	length = max(r.step, length.Truncate(r.step))
-	isInstant := r.step >= longStep // A range query would be moved to the multiples of its step.
-	if isInstant {
-		length = r.step
-	}
-	points := 0
-	for from := r.start; !from.After(r.end); from = from.Add(length) {
-		to := min(from.Add(length-r.step).UnixNano(), r.end.UnixNano())
-		query := engine.Query{Text: text, Expr: expr, Start: from.UnixNano(), End: to}
-		value, failure := r.ask(ctx, engine.MetricRequest{Query: query, Step: r.step, Instant: isInstant})
+	for last, steps := r.last, max(stepsAtOnce, windowSteps); last >= r.first && r.err == nil; {
+		first, held := max(r.first, last-steps+1), memory.Held()
+		query := engine.Query{Text: text, Expr: expr, Start: r.timeOf(first).UnixNano(), End: r.timeOf(last).UnixNano()}
+		value, failure := r.ask(ctx, engine.MetricRequest{Query: query, Step: r.every})
+		memory.Give(memory.Held() - held) // The part is charged below, if it is kept.
 		if failure != nil {
-			return nil, failure
+			return replayed{failure: failure}
 		}
-		matrix, _ := value.(engine.Matrix)
-		if vector, ok := value.(engine.Vector); ok {
-			matrix = engine.Matrix(vector)
+		part, _ := value.(engine.Matrix)
+		var points, bytes int64
+		for i, series := range part {
+			part[i].Points = slices.Clone(series.Points) // It may have room for all steps.
+			points += int64(len(series.Points))
+			bytes += seriesBytes + 2*int64(series.Labels.ByteSize()) + pointBytes*int64(len(series.Points))
 		}
-		for _, series := range matrix {
-			points += len(series.Points)
-		}
-		if points*(1+templatePoints*templates) > maxReplayedPoints {
-			r.err = cmp.Or(r.err, errTooManyPoints)
-			return nil, nil
-		}
-		all = append(all, matrix...)
-	}
-	return all, nil
-}
-
-// extreme returns the highest or the lowest point of an aggregation, or nil if it has no point.
-func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, failure error) {
-	expr := &syntax.VectorAggregation{Op: op, Expr: of}
-	matrix, failure := r.matrix(r.user, expr.String(), expr, 0)
-	for _, series := range matrix {
-		for _, p := range series.Points {
-			// Of equal values, the latest is the most useful.
-			if !math.IsNaN(p.V) && (best == nil || p.V == best.V || (p.V < best.V) == (op == syntax.OpMin)) {
-				best = &p
+		if isTooLarge(r.err) || points > max(0, pointsLeft) || bytes > bytesLeft || memory.Take(bytes) != nil {
+			r.err = nil
+			if steps = (last - first + 1) / 4; steps < windowSteps {
+				r.first = last - steps + 1 // More than one query so short would read each line too often.
 			}
+			continue
+		}
+		result.starts, result.parts = append(result.starts, first), append(result.parts, part)
+		pointsLeft, bytesLeft, last = pointsLeft-points, bytesLeft-bytes, first-1
+		if time.Since(began) > allowed {
+			r.first = first
 		}
 	}
-	return best, failure
+	return result
 }
 
-// extremeOf is extreme for a part of the rule. Like the ruler, it skips the lines on which an alert fails.
-func (r *replay) extremeOf(
-	op string, part func(syntax.SampleExpr) syntax.SampleExpr, expr syntax.SampleExpr,
-) (best *engine.Point, failure error) {
-	best, failure = r.extreme(op, part(expr))
-	if !r.isAlert() || !errors.Is(failure, engine.ErrPipeline) {
-		return best, failure
-	}
-	r.skipped = failure
-	return r.extreme(op, part(rules.SkippingErrors(r.text).(syntax.SampleExpr)))
-}
-
-func (r *replay) isAlert() bool { return r.rule.Group.Rules[0].Record == "" }
-
-func firstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
-	return chain(chain(expr, "unless")[0], "and")[0]
-}
-
-// comparedValue returns what the first condition of a rule compares with its threshold.
-func comparedValue(expr syntax.SampleExpr) syntax.SampleExpr {
-	value, _, _ := comparisonOf(firstCondition(expr))
-	return value
-}
-
-// run adds how near the rule came to its threshold, and when it would have fired.
-func (r *replay) run(expr syntax.SampleExpr) (hasValues bool, failure error) {
-	head := firstCondition(expr)
-	fine := r.finer(expr)
-	mayHold := true
-	if _, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(expr) {
-		word, aggregate := "highest", syntax.OpMax
-		if op[0] == '<' || op == "==" {
-			word, aggregate = "lowest", syntax.OpMin
-		}
-		best, err := fine.extremeOf(aggregate, comparedValue, expr)
-		if err != nil {
-			return false, err
-		}
-		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
-		if hasValues = best != nil; hasValues {
-			r.fact("The %s value in %s was %.6g, at %s. %s", word, r.day, best.V, r.when(best.T*1e6), condition)
-		} else {
-			r.fact("It had no value in %s. %s", r.day, condition)
-		}
-		// Without other conditions, a rule that stays clear of its threshold has no series. NaN passes only !=.
-		mayHold = head != expr || op == "!=" || hasValues && (op == "==" || holdsFor(best.V, op, limit))
-	}
-
-	if mayHold && !syntax.IsScalar(expr) && (fine != r || !r.isAlert()) {
-		failure = fine.countSeries(expr)
-	}
-	if r.isAlert() {
-		var fired []rules.FiredAlert
-		var err error
-		if hasOwnSteps := r.step%fine.step != 0 || r.step >= longStep; mayHold || hasOwnSteps {
-			offset := r.rule.Options.OffsetOf(&r.rule.Group)
-			start, end := r.start.Add(offset), r.end.Add(offset)
-			fired, err = rules.Replay(r.user, r.rule.Group, r.rule.Options, start, end, r.step, r.query)
-			r.err = cmp.Or(r.err, r.user.Err())
-			err = cmp.Or(r.results[r.text].failure, err)
-		}
-		if r.err == nil && (err == nil || r.hasSamples || fine.hasSamples || errors.Is(err, engine.ErrPipeline)) {
-			hasGaps := fine != r && shortestWindow(expr) < r.step
-			heldUnseen := fine.hasSamples && !r.hasSamples
-			r.report(fired, heldUnseen || hasGaps && r.hasSamples)
-		}
-		failure = cmp.Or(err, failure)
-	}
-	if failure = cmp.Or(fine.skipped, failure); failure == nil && r.err == nil {
-		failure = fine.earlierFailure(expr)
-	}
-	return r.hasSamples || fine.hasSamples || hasValues && head == expr, failure
-}
-
-// earlierFailure looks for a failure at the steps that r omits because some of their windows are partly hidden. A step
-// without any whole window has no line that the next one lacks, and its low counts could make every series fire.
-func (r *replay) earlierFailure(expr syntax.SampleExpr) error {
-	firstWhole := r.interval.End
-	for _, agg := range rangesIn(expr) {
-		needed := agg.Range
-		if functionOf(agg) == searchexpr.LastSeen {
-			needed = 0 // The time of the last line does not depend on older ones.
-		}
-		firstWhole = min(firstWhole, r.interval.Start+int64(needed+agg.Offset))
-	}
-	earliest := max(firstWhole, r.interval.End-int64(replayedTime))
-	omitted := *r
-	// Shorter steps would take more memory, and more often meet a running job whose last success is hidden.
-	omitted.step = coveringStep(expr)
-	omitted.start = stepAtOrBefore(earliest-1, omitted.step).Add(omitted.step)
-	omitted.end = stepAtOrBefore(r.start.UnixNano()-1, omitted.step)
-	_, failure := omitted.mostSeries(expr)
-	if isTooLarge(r.err) { // Another attempt would take the same steps here.
-		r.err = nil
-		r.fact("Earlier steps need too much memory, so they were not checked for failures.")
-	}
-	return cmp.Or(omitted.skipped, failure)
+// isTooLarge reports whether a query of fewer steps may succeed.
+func isTooLarge(err error) bool {
+	return errors.Is(err, engine.ErrMaxMemory) || errors.Is(err, membudget.ErrFull) ||
+		errors.Is(err, engine.ErrMaxBytesRead) || errors.Is(err, querier.ErrLimit)
 }
 
 // query is the rules.QueryFunc of the replay.
-func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.Sample, error) {
+func (r *replay) query(ctx context.Context, text string, ts time.Time) (samples []rules.Sample, _ error) {
 	result, ok := r.results[text]
 	if !ok {
 		expr, err := syntax.Parse(text)
@@ -321,66 +162,146 @@ func (r *replay) query(ctx context.Context, text string, ts time.Time) ([]rules.
 		if rules.WantsAllSeries(ctx) {
 			ctx = querier.WithInternalQueries(ctx, "")
 		}
-		matrix, failure := r.matrix(ctx, text, expr, r.rule.Group.ValueTemplates())
-		result = replayed{samples: map[int64][]rules.Sample{}, failure: failure}
-		for _, series := range matrix {
-			for _, p := range series.Points {
-				result.samples[p.T] = append(result.samples[p.T], rules.Sample{Labels: series.Labels, Value: p.V})
+		result = r.load(ctx, text, expr, r.rule.Group.ValueTemplates())
+		r.results[text] = result
+	}
+	step := min(r.stepAt(ts.UnixNano()), r.last) // The queries of templates have no offset.
+	if at := slices.IndexFunc(result.starts, func(start int64) bool { return start <= step }); at >= 0 {
+		byTime := func(p engine.Point, millis int64) int { return cmp.Compare(p.T, millis) }
+		for _, series := range result.parts[at] {
+			if i, ok := slices.BinarySearchFunc(series.Points, r.timeOf(step).UnixMilli(), byTime); ok {
+				samples = append(samples, rules.Sample{Labels: series.Labels, Value: series.Points[i].V})
+				r.hasValues = true
 			}
 		}
-		r.results[text] = result
-		r.hasSamples = r.hasSamples || len(matrix) > 0
 	}
-	at := r.start.Add(min(ts.Sub(r.start), r.end.Sub(r.start)).Truncate(r.step))
-	return slices.Clone(result.samples[at.UnixMilli()]), result.failure
+	return samples, result.failure
 }
 
-// report says how often the rule would have fired. mayHaveMissed is set if a condition that held was not followed
-// closely enough.
-func (r *replay) report(fired []rules.FiredAlert, mayHaveMissed bool) {
-	if time.Duration(r.rule.Group.Rules[0].For) > r.end.Sub(r.start) {
-		r.out.Summary = "Its for is longer than " + r.day + ", so the replay cannot tell whether it would fire."
+// extreme returns the highest or the lowest point of an aggregation, or nil if it has no point.
+func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, failure error) {
+	expr := &syntax.VectorAggregation{Op: op, Expr: of}
+	result := r.load(r.user, expr.String(), expr, 0)
+	for _, series := range slices.Concat(result.parts...) {
+		for _, p := range series.Points {
+			if math.IsNaN(p.V) || best != nil && p.V == best.V && p.T < best.T {
+				continue // Of equal values, the latest is the most useful.
+			}
+			if best == nil || p.V == best.V || (p.V < best.V) == (op == syntax.OpMin) {
+				best = &p
+			}
+		}
+	}
+	return best, result.failure
+}
+
+func firstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
+	return chain(chain(expr, "unless")[0], "and")[0]
+}
+
+// run adds how near the rule came to its threshold, and when it would have fired. holdsNow is set if the rule has a
+// result at present.
+func (r *replay) run(holdsNow bool) (failure error) {
+	rule, head := &r.rule.Group.Rules[0], firstCondition(r.expr)
+	mayHold := true
+	if value, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(r.expr) {
+		word, aggregate := "highest", syntax.OpMax
+		if op[0] == '<' || op == "==" {
+			word, aggregate = "lowest", syntax.OpMin
+		}
+		best, err := r.extreme(aggregate, value)
+		if rule.Record == "" && errors.Is(err, engine.ErrPipeline) { // An alerting rule skips such lines.
+			failure = err
+			value, _, _ = comparisonOf(firstCondition(rules.SkippingErrors(rule.Expr).(syntax.SampleExpr)))
+			best, err = r.extreme(aggregate, value)
+		}
+		if err != nil {
+			return err
+		}
+		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
+		if best != nil {
+			r.fact("The %s value in %s was %.6g, at %s. %s", word, r.period(), best.V, r.when(best.T*1e6), condition)
+		} else if r.first <= r.last {
+			r.fact("It had no value in %s. %s", r.period(), condition)
+		}
+		r.hasValues = best != nil && head == r.expr
+		// Without other conditions, a rule that stays clear of its threshold has no series. NaN passes only !=.
+		mayHold = head != r.expr || op == "!=" || best != nil && (op == "==" || holdsFor(best.V, op, limit))
+	}
+	for _, agg := range rangesIn(r.expr) {
+		if agg.Range < r.every {
+			r.fact("Its window of %s is shorter than its interval of %s, so the lines in between were not seen.",
+				prommodel.Duration(agg.Range), prommodel.Duration(r.every))
+		}
+	}
+	if rule.Record != "" {
+		return r.countSeries()
+	}
+
+	var fired rules.Firings
+	var err error
+	// The states begin again if one of their queries has shortened the range. The values are kept.
+	for began := r.first - 1; mayHold && began != r.first; {
+		began = r.first
+		offset := r.rule.Options.OffsetOf(&r.rule.Group)
+		start, end := r.timeOf(r.first).Add(offset), r.timeOf(r.last).Add(offset)
+		fired, err = rules.Replay(r.user, r.rule.Group, r.rule.Options, start, end, r.query)
+		r.err = cmp.Or(r.err, r.user.Err())
+	}
+	fatal := r.results[rule.Expr].failure
+	if r.err == nil && (fatal == nil || errors.Is(fatal, engine.ErrPipeline)) {
+		r.report(fired, holdsNow)
+	}
+	return cmp.Or(failure, fatal, err)
+}
+
+// report says how often an alerting rule would have fired.
+func (r *replay) report(fired rules.Firings, holdsNow bool) {
+	start := r.timeOf(r.first)
+	if r.first > r.last {
+		r.out.Summary = "No evaluation could be replayed: its interval is too long, or it has too many series."
 		return
 	}
-	isCoarse := r.step > r.rule.Options.IntervalOf(&r.rule.Group) || r.step >= replayedTime
-	if len(fired) == 0 && (mayHaveMissed || r.hasSamples && isCoarse) {
-		r.out.Summary = fmt.Sprintf("Its condition held in %s, but the steps are too long to tell for how long.", r.day)
+	if time.Duration(r.rule.Group.Rules[0].For) > r.timeOf(r.last).Sub(start) {
+		r.out.Summary = "Its for is longer than " + r.period() + ", so the replay cannot tell whether it would fire."
 		return
 	}
-	if len(fired) == 0 {
-		r.out.Summary = fmt.Sprintf("It would not have fired in %s.", r.day)
-		return
+	r.out.Firings = append(r.out.Firings, fired.Listed...)
+	r.out.Replayed = &Replayed{Since: start, Count: fired.Count}
+	r.out.Summary = fmt.Sprintf("It would not have fired in %s.", r.period())
+	if fired.Count > 0 {
+		times := "once in " + r.period() + ","
+		if fired.Count > 1 {
+			times = english.Plural(fired.Count, "time") + " in " + r.period() + ", last"
+		}
+		newest := fired.Listed[len(fired.Listed)-1].From
+		r.out.Summary = fmt.Sprintf("It would have fired %s at %s.", times, r.when(newest.UnixNano()))
 	}
-	times := "once in " + r.day + ","
-	if len(fired) > 1 {
-		times = english.Plural(len(fired), "time") + " in " + r.day + ", last"
+	if fired.StillFiring > 0 {
+		r.out.Summary += fmt.Sprintf(" It is still firing, with %s.", english.Plural(fired.StillFiring, "alert"))
+	} else if holdsNow { // An incident may have begun after the last step.
+		r.out.Summary += " Its condition holds now."
 	}
-	r.out.Summary = fmt.Sprintf("It would have fired %s at %s.", times, r.when(fired[len(fired)-1].From.UnixNano()))
-	r.out.Firings = fired[max(0, len(fired)-maxFirings):]
-	if len(fired) > maxFirings {
-		r.fact("Only the last %d of %d firings are listed.", maxFirings, len(fired))
+	if r.first > r.wanted {
+		r.out.Summary += " Only the time since " + r.when(start.UnixNano()) + " was replayed: more would cost too much."
+	}
+	if fired.Count > len(fired.Listed) {
+		r.fact("Only %d of %d firings are listed: the newest, and those still firing.", len(fired.Listed), fired.Count)
 	}
 }
 
-// mostSeries returns when the rule had the most series, and evaluates it at that time.
-func (r *replay) mostSeries(expr syntax.SampleExpr) (most *engine.Point, failure error) {
-	most, failure = r.extremeOf(syntax.OpCount, func(all syntax.SampleExpr) syntax.SampleExpr { return all }, expr)
+// countSeries adds the highest number of series of a recording rule, and tries the rule at that time.
+func (r *replay) countSeries() error {
+	if syntax.IsScalar(r.expr) {
+		return nil
+	}
+	most, failure := r.extreme(syntax.OpCount, r.expr)
 	if most != nil {
-		_, failure = r.evaluate(r.text, expr, most.T*1e6)
-	}
-	return most, failure
-}
-
-// countSeries notes whether the rule had any series. For a recording rule it adds their highest number.
-func (r *replay) countSeries(expr syntax.SampleExpr) error {
-	most, failure := r.mostSeries(expr)
-	r.hasSamples = most != nil
-	switch {
-	case r.isAlert():
-	case r.hasSamples:
-		r.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), r.day, r.when(most.T*1e6))
-	case failure == nil:
-		r.fact("Its result was empty throughout %s.", r.day)
+		r.hasValues = true
+		_, failure = r.evaluate(r.rule.Group.Rules[0].Expr, r.expr, most.T*1e6)
+		r.fact("Its result had up to %s series in %s, at %s.", decimal(most.V), r.period(), r.when(most.T*1e6))
+	} else if failure == nil && r.first <= r.last {
+		r.fact("Its result was empty throughout %s.", r.period())
 	}
 	return failure
 }

@@ -2,20 +2,24 @@ package search
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net/url"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/membudget"
 	"logstore/internal/testshort"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/model"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -30,13 +34,13 @@ func alertOn(expr string) AuditedRule {
 	}
 }
 
-// notified runs a ruler over the last day, and returns the times in the notifications that it sends.
+// notified runs a ruler over the rule's range, and returns the times in the notifications that it sends.
 func (s *store) notified(rule AuditedRule) (fired []string) {
 	e := rules.NewEvaluator(rule.Group, rule.Options)
-	now := time.Unix(0, s.interval.End).UTC()
+	start, end := time.Unix(0, rule.Range.Start).UTC(), time.Unix(0, rule.Range.End)
 	offset := rule.Options.OffsetOf(&rule.Group)
 	ends := map[string]time.Time{}
-	for ts := now.Add(offset - replayedTime); !ts.After(now); ts = ts.Add(e.Interval()) {
+	for ts := start.Add(offset); !ts.After(end); ts = ts.Add(e.Interval()) {
 		e.Eval(s.ctx, ts, s.querier.QueryRule)
 		for _, a := range e.Due(ts) {
 			key := fmt.Sprint(a.FiredAt, a.Labels)
@@ -67,8 +71,16 @@ func TestReplayHasTheTimesOfARuler(t *testing.T) {
 		rng := rand.New(rand.NewPCG(uint64(seed), 2))
 		s := newStore(t, inBucket)
 		isDirty := rng.IntN(2) == 0
+		// Most rounds replay the last day, others the last week or a day in the past.
+		const day = int64(ReplayedTime)
+		replayed := []model.Interval{
+			{Start: s.interval.End - day, End: s.interval.End},
+			{Start: s.interval.End - 7*day, End: s.interval.End},
+			{Start: s.interval.End - day, End: s.interval.End},
+			{Start: s.interval.End - 2*day, End: s.interval.End - day},
+		}[seed%4]
 		states := make([]int, 4)
-		for at := s.interval.End - int64(26*time.Hour); at < s.interval.End; at += int64(7 * time.Minute) {
+		for at := replayed.Start - int64(2*time.Hour); at < s.interval.End; at += int64(7 * time.Minute) {
 			for user := range states {
 				if rng.IntN(12) == 0 {
 					states[user] = rng.IntN(3)
@@ -86,6 +98,7 @@ func TestReplayHasTheTimesOfARuler(t *testing.T) {
 			return rules.Duration(choices[rng.IntN(len(choices))] * time.Minute)
 		}
 		rule := alertOn(shapes[seed%len(shapes)])
+		rule.Range = replayed
 		rule.Group.Interval = minutes(10, 15)
 		rule.Group.QueryOffset = new(minutes(0, 3))
 		rule.Group.Limit = []int{0, 3}[rng.IntN(2)]
@@ -103,7 +116,10 @@ func TestReplayHasTheTimesOfARuler(t *testing.T) {
 			got = append(got, fmt.Sprint(fmt.Sprint(f.From, f.Labels), f.To))
 		}
 		want := s.notified(rule)
-		require.Equal(t, slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(got)), "seed %d", seed)
+		require.Equal(t, len(want), audit.Replayed.Count, "seed %d", seed)
+		require.Len(t, got, min(len(want), rules.MaxListedFirings), "seed %d", seed)
+		require.Subset(t, want, got, "seed %d", seed)
+		require.Len(t, slices.Compact(slices.Sorted(slices.Values(got))), len(got), "seed %d", seed)
 		firings += len(got)
 	}
 	if !testing.Short() {
@@ -116,43 +132,52 @@ func TestReplayOfManyFirings(t *testing.T) {
 	lim := limits.DefaultLimits()
 	lim.MaxQuerySeries = 10
 	s := newLimitedStore(t, inBucket, lim)
-	for i := range maxFirings + 100 {
+	for i := range rules.MaxListedFirings + 100 {
 		s.addAt(s.interval.End-int64(i+1)*int64(time.Minute), "auth", fmt.Sprint("peer=", i))
 	}
 	got := s.audit(`sum by (peer) (count_over_time(@auth | logfmt [5m])) > 0`)
 	require.Empty(t, got.Warnings)
 	require.Contains(t, got.Summary, "fired 1,100 times in the last day")
-	require.Contains(t, got.Facts, "Only the last 1000 of 1100 firings are listed.")
-	require.Len(t, got.Firings, maxFirings)
-	require.Equal(t, "0", got.Firings[maxFirings-1].Labels.Get("peer"))
+	require.Contains(t, got.Facts, "Only 1000 of 1100 firings are listed: the newest, and those still firing.")
+	require.Len(t, got.Firings, rules.MaxListedFirings)
+	require.Equal(t, "0", got.Firings[rules.MaxListedFirings-1].Labels.Get("peer"))
 }
 
-func TestReplayIsBounded(t *testing.T) {
-	testshort.Skip(t)
+// manyPeers has 400 series that stay in the window of its rule all day.
+func manyPeers(t *testing.T) (*store, AuditedRule) {
 	s := newStore(t, inBucket)
 	for i := range 400 {
 		s.addAt(s.interval.End-int64(24*time.Hour), "auth", fmt.Sprint("peer=", i))
 	}
-	rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [2d])) > 0`)
+	return s, alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [2d])) > 0`)
+}
+
+// requireNewestPart requires that an audit has replayed only the end of the last day, and says so.
+func (s *store) requireNewestPart(got Audit) {
+	s.t.Helper()
+	require.Empty(s.t, got.Unchecked)
+	require.Empty(s.t, got.Warnings)
+	require.Greater(s.t, got.Replayed.Since.UnixNano(), s.interval.End-int64(ReplayedTime))
+	require.Contains(s.t, got.Summary, "Only the time since "+got.Replayed.Since.Format("2006-01-02 15:04"))
+	require.NotContains(s.t, got.Summary, "last day")
+	require.Equal(s.t, s.interval.End, got.Firings[0].To.UnixNano())
+}
+
+func TestReplayIsBounded(t *testing.T) {
+	testshort.Skip(t)
+	s, rule := manyPeers(t)
 	rule.Group.Interval = rules.Duration(30 * time.Second)
 	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
-	require.Contains(t, got.Summary, "fired 400 times")
-	require.Regexp(t, "replayed every 2m30s instead of every 30s", got.Facts)
-	require.Regexp(t, "highest value", got.Facts)
-	require.Empty(t, got.Unchecked)
-	require.Empty(t, got.Warnings)
+	s.requireNewestPart(got)
+	require.Regexp(t, "fired 400 times.* still firing, with 400 alerts", got.Summary)
+	require.Regexp(t, "highest value in the last day", got.Facts)
 
 	rule.Group.Rules[0].Labels = map[string]string{"size": "{{ $value }}"}
-	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	expanded, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
-	require.Regexp(t, "replayed every 12m30s", got.Facts, "such a label may be expanded for each sample")
-
-	rule.Group.Rules[0].Expr += ` or sum(count_over_time({service_name="auth"} [30s])) > 0`
-	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
-	require.NoError(t, err)
-	require.Contains(t, got.Summary, "too many series", "no step may be longer than a window")
-	require.Empty(t, got.Unchecked)
+	s.requireNewestPart(expanded)
+	require.Greater(t, expanded.Replayed.Since, got.Replayed.Since, "such a label may be expanded for each sample")
 }
 
 func TestReplayOfADailyRule(t *testing.T) {
@@ -162,12 +187,16 @@ func TestReplayOfADailyRule(t *testing.T) {
 	rule.Group.Interval = rules.Duration(24 * time.Hour)
 	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(187*time.Minute))
 	require.NoError(t, err)
+	require.Contains(t, got.Summary, "Its condition holds now", "the line has come after the last evaluation")
+
+	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(28*time.Hour))
+	require.NoError(t, err)
 	require.Contains(t, got.Summary, "fired once")
 
 	rule.Group.Rules[0].For = rules.Duration(5 * time.Minute)
 	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(28*time.Hour))
 	require.NoError(t, err)
-	require.Contains(t, got.Summary, "too long to tell", "its wait may have begun before the replay")
+	require.Contains(t, got.Summary, "cannot tell", "its wait may have begun before the replay")
 }
 
 func TestReplaySettings(t *testing.T) {
@@ -193,17 +222,18 @@ func TestReplaySettings(t *testing.T) {
 	require.Equal(t, "It would not have fired in the last day.", got.Summary)
 
 	got = audit(func(g *rules.Group) { g.Interval = rules.Duration(5 * time.Second) })
-	require.Regexp(t, "replayed every 10s instead of every 5s", got.Facts)
 	require.Len(t, got.Firings, 1)
+	require.NotZero(t, got.Firings[0].From.Second(), "it fires at its own interval")
 
 	got = audit(func(g *rules.Group) {
 		g.Interval = rules.Duration(5 * time.Second)
 		g.Rules[0].For = rules.Duration(time.Hour)
 	})
-	require.Contains(t, got.Summary, "too long to tell")
+	require.Equal(t, "It would not have fired in the last day.", got.Summary)
 
 	got = audit(func(g *rules.Group) { g.Interval = rules.Duration(7 * 24 * time.Hour) })
 	require.Empty(t, got.Unchecked)
+	require.Contains(t, got.Summary, "No evaluation")
 
 	got = audit(func(g *rules.Group) { g.Rules[0].For = rules.Duration(25 * time.Hour) })
 	require.Contains(t, got.Summary, "cannot tell")
@@ -214,94 +244,61 @@ func TestReplaySettings(t *testing.T) {
 	require.Empty(t, got.Firings)
 }
 
-func TestReplayReturnsTheMemoryOfEachAttempt(t *testing.T) {
+func TestReplayStaysWithinItsMemory(t *testing.T) {
 	testshort.Skip(t)
-	s := newStore(t, inBucket)
-	for i := range 400 {
-		s.addAt(s.interval.End-int64(24*time.Hour), "auth", fmt.Sprint("peer=", i))
-	}
-	rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [2d])) > 0`)
+	s, rule := manyPeers(t)
 	const limit = 12 << 20
 	budget := membudget.New(limit, limit)
 	ctx, _, leave := budget.Enter(s.ctx)
 	defer leave()
 	got, err := AuditRule(ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
+	s.requireNewestPart(got)
 	require.Contains(t, got.Summary, "fired 400 times")
-	require.Regexp(t, "replayed every .* instead of every 1m", got.Facts)
 	require.Less(t, budget.Used(), int64(limit/100))
+}
+
+// slowStore takes five seconds for each metric query over a range, and notes the shortest of these ranges.
+type slowStore struct {
+	AuditStore
+	shortest time.Duration
+}
+
+func (s *slowStore) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
+	if metric, ok := req.(engine.MetricRequest); ok && !metric.Instant {
+		time.Sleep(5 * time.Second)
+		s.shortest = min(s.shortest, time.Duration(metric.End-metric.Start))
+	}
+	return s.AuditStore.Query(ctx, req)
+}
+
+func TestReplayEndsInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStore(t, inBucket)
+		s.addAt(s.interval.End-int64(time.Minute), "shop", "ERROR")
+		rule := alertOn(`sum(count_over_time({service_name="shop"} [7h])) > 0`)
+		ctx, cancel := context.WithTimeout(s.ctx, 25*time.Second)
+		defer cancel()
+		store := &slowStore{AuditStore: s.querier, shortest: ReplayedTime}
+		got, err := AuditRule(ctx, store, rule, time.Unix(0, s.interval.End))
+		require.NoError(t, err)
+		s.requireNewestPart(got)
+		require.GreaterOrEqual(t, store.shortest, 7*time.Hour)
+	})
 }
 
 func TestLinesBetweenTheWindowsOfAReplay(t *testing.T) {
 	s := newStore(t, inBucket)
-	for at := s.interval.End - int64(26*time.Hour); at < s.interval.End; at += int64(time.Minute) {
-		s.addAt(at, "shop", choose(at%int64(time.Hour) == int64(20*time.Minute), "panic: boom", `{"a":1}`))
-	}
-	audit := func(expr string) Audit {
-		rule := alertOn(expr)
-		rule.Group.Interval = rules.Duration(time.Hour)
+	s.addAt(s.interval.End-int64(150*time.Minute), "shop", "panic: boom")
+	const gaps = "Its window of 5m is shorter than its interval of 1h, so the lines in between were not seen."
+	rule := alertOn(`sum(count_over_time({service_name="shop"} [5m])) > 0`)
+	for interval, count := range map[time.Duration]int{5 * time.Minute: 1, time.Hour: 0} {
+		rule.Group.Interval = rules.Duration(interval)
 		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 		require.NoError(t, err)
-		require.Empty(t, got.Unchecked)
-		return got
+		require.Equal(t, count, got.Replayed.Count)
+		require.Equal(t, count == 0, slices.Contains(got.Facts, gaps))
 	}
-	warnings := func(expr string) []string { return audit(expr).Warnings }
-	const shop = `(count_over_time({service_name="shop"} `
-	require.Regexp(t, "It failed in the last day", warnings(`sum by (a) `+shop+`| json [5m])) > 1000`))
-	require.Empty(t, warnings(`sum`+shop+`|= "panic" [5m])) / sum by (host) `+shop+`[5m])) > 0.5`))
-	require.Regexp(t, "cannot match", warnings(`sum`+shop+`[5m])) / sum by (service_name) `+shop+`[5m])) > 0.5`))
-
-	got := audit(`sum` + shop + `|= "panic" [5m])) > 0`)
-	require.Regexp(t, "highest value in the last day was 1,", got.Facts)
-	require.Contains(t, got.Summary, "Its condition held")
-	require.Contains(t, audit(`sum`+shop+`|= "panic" [5m])) > 1`).Summary, "would not have fired")
-
-	s.addAt(s.interval.End-s.interval.End%int64(time.Hour)-int64(150*time.Minute), "shop", `{"a":2}`)
-	const parsed = `sum by (a) ` + shop + `!= ":1" | json [5m]))`
-	for _, condition := range []string{` > 0`, ` == 1`, ` > 0 and on () vector(1)`, ``} {
-		got = audit(parsed + condition)
-		require.Regexp(t, "It failed in the last day", got.Warnings, condition)
-		require.Contains(t, got.Summary, "Its condition held", condition)
-	}
-	for _, condition := range []string{` > 1`, ` == 2`, ` > 1 and on () vector(1)`} {
-		require.Contains(t, audit(parsed+condition).Summary, "would not have fired", condition)
-	}
-}
-
-func TestIncidentsBetweenLongSteps(t *testing.T) {
-	lim := limits.DefaultLimits()
-	lim.MaxQuerySeries = 10
-	s := newLimitedStore(t, inBucket, lim)
-	hour := s.interval.End - s.interval.End%int64(time.Hour) - int64(5*time.Hour)
-	for i := range 60 { // The burst lies across a full hour.
-		s.addAt(hour+int64(time.Duration(4*i-119)*time.Second), "shop", `{"a":"error"}`)
-		s.addAt(hour+int64(70*time.Minute), "auth", fmt.Sprint("peer=", i))
-	}
-	s.addAt(hour+int64(80*time.Minute), "shop", "panic: boom")
-	audit := func(expr string, interval, wait time.Duration) Audit {
-		rule := alertOn(expr)
-		rule.Group.Interval, rule.Group.Rules[0].For = rules.Duration(interval), rules.Duration(wait)
-		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
-		require.NoError(t, err)
-		require.Empty(t, got.Unchecked)
-		return got
-	}
-	const shop = `sum(count_over_time({service_name="shop"} `
-
-	got := audit(shop+`[1h])) > 40`, time.Hour, 0)
-	require.Regexp(t, "highest value in the last day was 60,", got.Facts)
-	require.Contains(t, got.Summary, "Its condition held")
-	require.Contains(t, audit(shop+`[1h])) > 60`, time.Hour, 0).Summary, "would not have fired")
-	require.Contains(t, audit(shop+`[1h])) > 40`, 10*time.Minute, 2*time.Hour).Summary, "would not have fired")
-	require.Contains(t, audit(shop+`[5m])) > 40`, 6*time.Minute, 0).Summary, "would not have fired")
-	require.Contains(t, audit(shop+`[5m])) > 40`, 7*time.Minute, 0).Summary, "fired once", "between two fine steps")
-
-	got = audit(shop+`[5m])) > 9 and `+shop+`| json | a!="b" [5m])) > 9`, time.Hour, 0)
-	require.Contains(t, got.Summary, "fired once")
-	require.Regexp(t, "It failed in the last day", got.Warnings)
-
-	got = audit(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [5m])) > 0`, time.Hour, 0)
-	require.Regexp(t, "number of series", got.Warnings)
 }
 
 func TestSeriesLimitIsCheckedIfAReplayIsTooLarge(t *testing.T) {
@@ -315,22 +312,23 @@ func TestSeriesLimitIsCheckedIfAReplayIsTooLarge(t *testing.T) {
 	}
 	rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [1m])) > 0`)
 	rule.Group.Rules[0].Labels = map[string]string{"a": "{{ $value }}", "b": "{{ $value }}", "c": "{{ $value }}"}
+	rule.Options.MaxSeries = func() int { return lim.MaxQuerySeries }
 	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
-	require.Contains(t, got.Summary, "too many series")
-	require.Regexp(t, "number of series", got.Warnings)
+	require.Contains(t, got.Summary, "Only the time since")
+	require.Regexp(t, "max_query_series is 10", got.Warnings)
 	require.Empty(t, got.Unchecked)
 }
 
-// fullAfterFailure has no memory for the metric queries that follow a failed one.
-type fullAfterFailure struct {
+// downAfterFailure cannot run the metric queries that follow a failed one.
+type downAfterFailure struct {
 	AuditStore
 	hasFailed bool
 }
 
-func (s *fullAfterFailure) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
+func (s *downAfterFailure) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
 	if _, isMetric := req.(engine.MetricRequest); isMetric && s.hasFailed {
-		return engine.Result{}, engine.ErrMaxMemory
+		return engine.Result{}, errors.New("the bucket is down")
 	}
 	res, err := s.AuditStore.Query(ctx, req)
 	s.hasFailed = s.hasFailed || err != nil
@@ -342,30 +340,10 @@ func TestFailureIsReportedIfTheRestOfAReplayCannotRun(t *testing.T) {
 	s.addAt(s.interval.End-int64(5*time.Hour), "shop", "panic: boom")
 	s.addAt(s.interval.End-int64(time.Minute), "shop", `{"a":1}`)
 	rule := alertOn(`sum by (a) (count_over_time({service_name="shop"} | json [1m])) > 0`)
-	got, err := AuditRule(s.ctx, &fullAfterFailure{AuditStore: s.querier}, rule, time.Unix(0, s.interval.End))
+	got, err := AuditRule(s.ctx, &downAfterFailure{AuditStore: s.querier}, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	require.NotEmpty(t, got.Unchecked)
 	require.Regexp(t, "It failed in the last day.*panic: boom", got.Warnings)
-}
-
-func TestFailuresAreFoundInPartlyHiddenWindows(t *testing.T) {
-	lim := limits.DefaultLimits()
-	lim.MaxQuerySeries = 10
-	s := newLimitedStore(t, inBucket, lim)
-	s.addAt(s.interval.End-int64(3*time.Hour), "shop", "panic: boom")
-	s.addAt(s.interval.End-int64(time.Minute), "shop", `{"peer":1}`)
-	for peer := range 20 {
-		s.addAt(s.interval.End-int64(3*time.Hour), "auth", fmt.Sprintf(`{"peer":%d}`, peer))
-	}
-	now := time.Unix(0, s.interval.End)
-	store := shortLookback{s.querier, now.Add(-12 * time.Hour).UnixNano()}
-	for service, failure := range map[string]string{"shop": "panic: boom", "auth": "number of series"} {
-		count := `sum by (peer) (count_over_time({service_name="` + service + `"} | json [5m] offset %s))`
-		got, err := AuditRule(s.ctx, store, alertOn(fmt.Sprintf(count+" unless "+count, "0s", "1d")), now)
-		require.NoError(t, err)
-		require.Regexp(t, "It failed in the last day.*"+failure, got.Warnings)
-		require.Empty(t, got.Unchecked)
-	}
 }
 
 func TestLowCountsOfPartlyHiddenWindowsAreNoFailure(t *testing.T) {
@@ -410,40 +388,34 @@ func TestShortJobsInPartlyHiddenWindowsAreNoFailure(t *testing.T) {
 	require.Empty(t, got.Unchecked)
 }
 
-// fullBefore has no memory for the metric queries that begin before a time.
-type fullBefore struct {
-	AuditStore
-	time int64
+// withoutSeries cannot list streams.
+type withoutSeries struct{ AuditStore }
+
+func (withoutSeries) Series(context.Context, [][]*labels.Matcher, model.Interval) ([]labels.Labels, error) {
+	return nil, errors.New("too many streams")
 }
 
-func (s fullBefore) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
-	if metric, ok := req.(engine.MetricRequest); ok && metric.Start < s.time {
-		return engine.Result{}, engine.ErrMaxMemory
-	}
-	return s.AuditStore.Query(ctx, req)
+func TestReplayRunsAlthoughALookupHasFailed(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.addAt(s.interval.End-int64(time.Hour), "shop", "ERROR")
+	rule := alertOn(`sum(count_over_time({service_name="shop"} [5m])) > 0`)
+	got, err := AuditRule(s.ctx, withoutSeries{s.querier}, rule, time.Unix(0, s.interval.End))
+	require.NoError(t, err)
+	require.Equal(t, "too many streams", got.Unchecked)
+	require.Len(t, got.Firings, 1)
 }
 
-func TestPastSilenceOfTooManySeriesIsFoundInAPartlyHiddenWindow(t *testing.T) {
-	lim := limits.DefaultLimits()
-	lim.MaxQuerySeries = 10
-	s := newLimitedStore(t, inBucket, lim)
-	for peer := range 20 {
-		for _, age := range []time.Duration{8 * time.Hour, time.Hour} {
-			s.addAt(s.interval.End-int64(age), "auth", fmt.Sprintf(`{"peer":%d}`, peer))
-		}
+func TestReplayOfAWeekOmitsPartlyHiddenWindows(t *testing.T) {
+	s := newStore(t, inBucket)
+	week := model.Interval{Start: s.interval.End - int64(auditedTime), End: s.interval.End}
+	for at := week.Start; at <= week.End; at += int64(time.Hour) {
+		s.addAt(at, "shop", "tick")
 	}
-	now := time.Unix(0, s.interval.End)
-	store := shortLookback{s.querier, now.Add(-12 * time.Hour).UnixNano()}
-	rule := alertOn(`time() - max_over_time({service_name="auth"} | json | unwrap __timestamp__ [7d]) by (peer) > 7200`)
-	got, err := AuditRule(s.ctx, store, rule, now)
+	rule := alertOn(`sum(count_over_time({service_name="shop"} [6h])) < 5`)
+	rule.Range = week
+	got, err := AuditRule(s.ctx, shortLookback{s.querier, week.Start}, rule, time.Unix(0, week.End))
 	require.NoError(t, err)
-	require.Regexp(t, "It failed in the last day.*number of series", got.Warnings)
-
-	got, err = AuditRule(s.ctx, fullBefore{store, now.Add(-time.Hour).UnixNano()}, rule, now)
-	require.NoError(t, err)
-	require.Empty(t, got.Unchecked)
-	require.Contains(t, got.Facts, "Earlier steps need too much memory, so they were not checked for failures.")
-	require.NotContains(t, got.Summary, "1d")
+	require.Equal(t, "It would not have fired in the last 6d18h (max_query_lookback).", got.Summary)
 }
 
 func TestFailingRecordingRuleIsNotSaidToSkipLines(t *testing.T) {

@@ -102,6 +102,28 @@ func describeStreams(streams []labels.Labels) string {
 	return text
 }
 
+// warnOfMetadata warns of a matcher whose name the lines of the other matchers have only as structured metadata.
+func (a *auditor) warnOfMetadata(matchers []*labels.Matcher, streams []labels.Labels) (isFound bool) {
+	for _, m := range matchers {
+		if syntax.IsAllStreams(m) || slices.ContainsFunc(streams, func(s labels.Labels) bool { return s.Has(m.Name) }) {
+			continue
+		}
+		a.briefly("metadata that the selector names", func() {
+			known := a.labelNames(nil)
+			others := slices.DeleteFunc(slices.Clone(matchers), func(o *labels.Matcher) bool {
+				return o.Name == m.Name || !slices.Contains(known, o.Name)
+			})
+			withMetadata := queryOf(others, nil, labelIs(labels.MatchNotEqual, m.Name, ""))
+			if !slices.Contains(a.labelNames(others), m.Name) && a.lastLine(withMetadata) != 0 {
+				isFound = true
+				a.warn("A selector sees only stream labels, but %s is structured metadata of these lines. "+
+					"Move it to a filter: | %s", m.Name, truncate.Short(m.String()))
+			}
+		})
+	}
+	return isFound
+}
+
 // checkStreams warns of a selector without streams, or whose streams have stopped. It reports whether there are lines
 // in which fields can be checked.
 func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop bool) bool {

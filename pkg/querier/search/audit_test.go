@@ -81,20 +81,20 @@ func TestAuditWarnsOfBrokenRules(t *testing.T) {
 		`@relay | __search__=~"? delay>10s"`:                   `delay without a unit`,
 		`@relay | __search__=~"? duration>10s"`:                `duration=40 .*duration_unit`,
 
-		`@proxy | logfmt | lat>9 | __error__=""`:               `lat in them since.*"20ms".*duration\(lat\)`,
-		`@proxy | logfmt | timeout>9`:                          `Did you mean timeout_ms`,
-		`@proxy | __search__=~"? timeout>9"`:                   `Did you mean timeout_ms`,
-		`{service_name="shop",level="ERROR"}`:                  `Did you mean level="error"`,
-		`{service_name="shop",level="err"}`:                    `Did you mean level="error"`,
-		`{service_name="shop",lewel="error"}`:                  `no label lewel. Did you mean level`,
-		`{service_name="pay",status="actve"}`:                  `Did you mean status="active"`,
-		`{service_name="auth",level="error"}`:                  `no label level since 2026-03-14 03:50.*severity`,
-		`{service_name="pay",k8s_tier="web"}`:                  `Did you mean k8s_tier="eu-web"`,
-		`{service_name="pay",tier="eu-web"}`:                   `Did you mean k8s_tier`,
-		`{service_name="pay",service="gone"}`:                  `matches no stream`,
-		`{service_name="gone",status="active"}`:                `matches no stream`,
-		`{service_name="pay",namespace="gone"}`:                `matches no stream`,
-		`sum by (n) (count_over_time(@blip | json [15s])) > 9`: `failed.*JSONParserErr`,
+		`@proxy | logfmt | lat>9 | __error__=""`:              `lat in them since.*"20ms".*duration\(lat\)`,
+		`@proxy | logfmt | timeout>9`:                         `Did you mean timeout_ms`,
+		`@proxy | __search__=~"? timeout>9"`:                  `Did you mean timeout_ms`,
+		`{service_name="shop",level="ERROR"}`:                 `Did you mean level="error"`,
+		`{service_name="shop",level="err"}`:                   `Did you mean level="error"`,
+		`{service_name="shop",lewel="error"}`:                 `no label lewel. Did you mean level`,
+		`{service_name="pay",status="actve"}`:                 `Did you mean status="active"`,
+		`{service_name="auth",level="error"}`:                 `no label level since 2026-03-14 03:50.*severity`,
+		`{service_name="pay",k8s_tier="web"}`:                 `Did you mean k8s_tier="eu-web"`,
+		`{service_name="pay",tier="eu-web"}`:                  `Did you mean k8s_tier`,
+		`{service_name="pay",service="gone"}`:                 `matches no stream`,
+		`{service_name="gone",status="active"}`:               `matches no stream`,
+		`{service_name="pay",namespace="gone"}`:               `matches no stream`,
+		`sum by (n) (count_over_time(@blip | json [1m])) > 9`: `failed.*JSONParserErr`,
 
 		`max_over_time(@shop | json | unwrap size [5m]) > 1`:                `no line that reaches unwrap.*size`,
 		`max_over_time(@shop | json | unwrap wait | __error__="" [5m]) > 1`: `duration\(wait\)`,
@@ -141,6 +141,30 @@ func TestAuditSparesQuietRules(t *testing.T) {
 		got := s.audit(expr)
 		assert.Empty(t, got.Unchecked, expr)
 		assert.Empty(t, got.Warnings, expr)
+	}
+}
+
+func TestAuditNamesMetadataInASelector(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.add(serviceStream("shop"), "paid", "tier", "gold", "user", "ann")
+	s.add(serviceStream("pay", "tier", "gold"), "paid", "user", "bob")
+	for expr, want := range map[string]string{
+		`{service_name="shop",tier="gold"}`:             `tier is structured metadata.*\| tier="gold"`,
+		`{service_name="shop",tier!="gold"}`:            `\| tier!="gold"`,
+		`{tier="gold",service_name="shop",user=~"a.*"}`: `tier is structured metadata`,
+		`{user="ann"}`: `user is structured metadata`,
+		`absent_over_time({service_name="shop",user="ann"}[5m])`: `user is structured metadata`,
+	} {
+		assert.Regexp(t, want, s.audit(expr).Warnings, expr)
+	}
+	for _, expr := range []string{
+		`@shop | tier="gold"`,
+		`{service_name="pay",tier="gold"}`,
+		`{service_name="pay",tier="silver"}`,
+		`{service_name="shop",event="crash"}`,
+		`{service_name="shop",env!="dev"}`,
+	} {
+		assert.Empty(t, s.audit(expr).Warnings, expr)
 	}
 }
 

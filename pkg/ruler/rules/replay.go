@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -19,42 +20,71 @@ type FiredAlert struct {
 	// From is when it has begun to fire, after the rule's `for`. To is when it was resolved, or the last evaluation.
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
+	// StillFiring is set if the alert has fired at the last evaluation.
+	StillFiring bool `json:"still_firing,omitempty"`
 }
 
-// Replay evaluates the first rule of a group, an alerting rule, at each step from start to end. It returns the alerts
-// that have fired, the oldest first, and the last error that the rule has shown. It expands no annotation.
+// MaxListedFirings is the number of firings that a replay lists, unless over half as many are still firing.
+const MaxListedFirings = 1000
+
+// Firings is the result of a replay.
+type Firings struct {
+	// Listed has the newest firings, and all that are still firing. The oldest comes first.
+	Listed             []FiredAlert
+	Count, StillFiring int
+}
+
+// advance updates the firings from the alerts after an evaluation at ts.
+func (f *Firings) advance(active alerts, ts time.Time) {
+	for i := range f.Listed {
+		if fired := &f.Listed[i]; fired.StillFiring {
+			a := active[fired.Labels.Hash()]
+			fired.To, fired.StillFiring = ts, a != nil && a.State == Firing
+		}
+	}
+	known := len(f.Listed)
+	f.StillFiring = 0
+	for _, a := range active {
+		if a.State != Firing {
+			continue
+		}
+		f.StillFiring++
+		if a.FiredAt.Equal(ts) {
+			f.Count++
+			f.Listed = append(f.Listed, FiredAlert{Labels: a.Labels, From: ts, To: ts, StillFiring: true})
+		}
+	}
+	slices.SortFunc(f.Listed[known:], func(a, b FiredAlert) int { return labels.Compare(a.Labels, b.Labels) })
+
+	excess := len(f.Listed) - max(MaxListedFirings, 2*f.StillFiring)
+	f.Listed = slices.DeleteFunc(f.Listed, func(fired FiredAlert) bool {
+		if !fired.StillFiring {
+			excess--
+		}
+		return !fired.StillFiring && excess >= 0
+	})
+}
+
+// Replay evaluates the first rule of a group, an alerting rule, at each interval from start to end. It returns the last
+// error that the rule has shown, too. It expands no annotation. Its memory does not grow with the number of firings.
 func Replay(
-	ctx context.Context, g Group, opts Options, start, end time.Time, step time.Duration, query QueryFunc,
-) (fired []FiredAlert, failure error) {
+	ctx context.Context, g Group, opts Options, start, end time.Time, query QueryFunc,
+) (fired Firings, failure error) {
 	opts.expansions = map[expansion]string{}
 	opts.Logs = nil
 	opts.DeliveredSince = nil
 	opts.Logger = slog.New(slog.DiscardHandler)
 	e := NewEvaluator(g, opts)
 	e.alertingRules = 1 // The rule may lack a name.
-	e.lines = newLineFinder(nil, query, step)
+	e.lines = newLineFinder(nil, query, e.interval)
 	st := e.rules[0]
 	st.rule.Annotations = nil
 
-	open := map[uint64]int{} // The alerts that fire, with their index in fired.
-	for ts := start; !ts.After(end) && ctx.Err() == nil; ts = ts.Add(step) {
+	for ts := start; !ts.After(end) && ctx.Err() == nil; ts = ts.Add(e.interval) {
 		failure = cmp.Or(e.evalAlert(ctx, st, ts, query, &Result{}), failure)
-		for h, i := range open {
-			fired[i].To = ts
-			if a := st.active[h]; a == nil || a.State != Firing {
-				delete(open, h)
-			}
-		}
-		for h, a := range st.active {
-			if _, isOpen := open[h]; a.State == Firing && !isOpen {
-				open[h] = len(fired)
-				fired = append(fired, FiredAlert{Labels: a.Labels, From: ts, To: ts})
-			}
-		}
+		fired.advance(st.active, ts)
+		maps.DeleteFunc(st.active, func(_ uint64, a *Alert) bool { return a.State == Inactive }) // None is sent.
 	}
-	slices.SortFunc(fired, func(a, b FiredAlert) int {
-		return cmp.Or(a.From.Compare(b.From), labels.Compare(a.Labels, b.Labels))
-	})
 	return fired, failure
 }
 

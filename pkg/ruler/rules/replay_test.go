@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestReplayOfTheFormsExamples has the examples that the alert form of the web page is tested with, too. Each has a
-// letter for each minute, an x if the condition holds, and the minutes in which the alert fires and ends.
-func TestReplayOfTheFormsExamples(t *testing.T) {
+// Each example has a letter for each minute, an x if the condition holds, and the minutes in which the alert fires and
+// ends.
+func TestReplayOfExamples(t *testing.T) {
 	text, err := os.ReadFile("testdata/firings.json")
 	require.NoError(t, err)
 	var examples []struct {
@@ -34,14 +34,43 @@ func TestReplayOfTheFormsExamples(t *testing.T) {
 			return []Sample{web(1)}, nil
 		}
 		end := epoch.Add(time.Duration(len(e.Holds)-1) * time.Minute)
+		g := Group{Interval: Duration(time.Minute), Rules: []Rule{e.Rule}}
 		opts := watch(t, Group{}, 0).e.opts
-		fired, err := Replay(t.Context(), Group{Rules: []Rule{e.Rule}}, opts, epoch, end, time.Minute, query)
+		fired, err := Replay(t.Context(), g, opts, epoch, end, query)
 		require.NoError(t, err)
 		got := []string{}
-		for _, f := range fired {
+		for _, f := range fired.Listed {
 			got = append(got, fmt.Sprintf("%d-%d", minute(f.From), minute(f.To)))
 		}
 		require.Equal(t, e.Fires, got, e.Holds)
+	}
+}
+
+func TestReplayListsTheNewestFiringsAndThoseStillFiring(t *testing.T) {
+	const minutes = 3000
+	for _, steady := range []int{1, 1200} {
+		query := func(_ context.Context, _ string, ts time.Time) (samples []Sample, _ error) {
+			for i := range steady {
+				samples = append(samples, Sample{Labels: labels.FromStrings("steady", fmt.Sprint(i))})
+			}
+			for i := range 30 {
+				samples = append(samples, Sample{Labels: labels.FromStrings("pod", fmt.Sprint(ts.Unix(), i))})
+			}
+			return samples, nil
+		}
+		g := Group{Rules: []Rule{{Alert: "A", Expr: `vector(1)`}}}
+		opts := Options{ExternalURL: &url.URL{}, DefaultInterval: 30 * time.Minute}
+		end := epoch.Add(minutes * time.Minute)
+		fired, err := Replay(t.Context(), g, opts, epoch, end, query)
+		require.NoError(t, err)
+		require.Equal(t, steady+30*(minutes/30+1), fired.Count)
+		require.Equal(t, steady+30, fired.StillFiring)
+		require.Len(t, fired.Listed, max(MaxListedFirings, 2*fired.StillFiring))
+		for i, f := range fired.Listed {
+			require.Equal(t, i < steady, f.Labels.Has("steady"))
+			require.Equal(t, i < steady || f.From.Equal(end), f.StillFiring)
+			require.True(t, i < steady || end.Sub(f.From) < 24*time.Hour)
+		}
 	}
 }
 
@@ -55,9 +84,9 @@ func TestReplayExpandsEachLabelOnce(t *testing.T) {
 			}, nil
 		}
 		opts := Options{ExternalURL: &url.URL{}, DefaultInterval: time.Minute}
-		alerts, err := Replay(t.Context(), g, opts, epoch, epoch.Add(23*time.Hour), time.Minute, query)
+		alerts, err := Replay(t.Context(), g, opts, epoch, epoch.Add(23*time.Hour), query)
 		require.NoError(t, err)
-		for _, a := range alerts {
+		for _, a := range alerts.Listed {
 			fired = append(fired, a.Labels.Get("l"))
 		}
 		return fired
