@@ -136,3 +136,28 @@ test('rules that cannot be read are not shown as no rules', async () => {
   await page.getByText('rules cannot be read: HTTP 403').waitFor();
   await page.locator('#rules').getByText('No rules are known to be running').waitFor();
 });
+
+test('a filter ends with its last rule', async () => {
+  const rule = (name, health) => ({ name, query: 'vector(1)', type: 'alerting', health });
+  const rules = [rule('Broken', 'err'), ...[...'ABCDEF'].map((name) => rule(name, 'ok'))];
+  const json = { data: { groups: [{ name: 'g', file: 'f', interval: 60, rules }] } };
+  await page.route(/prometheus\/api\/v1\/rules/, (route) => route.fulfill({ json }));
+  await open(page, 'alerts');
+  const filter = page.getByLabel('Filter by state');
+  await filter.selectOption('failing');
+  rules.shift();
+  await page.evaluate(() => dispatchEvent(new Event('logstore-rules')));
+  await page.locator('#rules tbody tr').nth(5).waitFor();
+  assert.equal(await filter.inputValue(), '');
+});
+
+test('only a store without a ruler has no rules when their request fails', async () => {
+  for (const [status, text] of [
+    [429, 'Failed to load alerts.'],
+    [404, 'No rules yet.'],
+  ]) {
+    await page.route(/prometheus\/api\/v1\/rules/, (route) => route.fulfill({ status, body: 'no' }));
+    await open(page, 'alerts');
+    await page.getByText(text).waitFor();
+  }
+});

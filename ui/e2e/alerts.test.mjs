@@ -15,6 +15,8 @@ const button = (name) => page.getByRole('button', { name, exact: true });
 const log = (line, age = 0, service_name = 'orders') =>
   push({ service_name, env: 'prod' }, [[nano(Date.now() - age), line]], tenant);
 
+const verdictOf = (p) => p.getByText(/^It would/).textContent();
+
 async function until(what, ask) {
   for (let tries = 0; tries < 1200; tries++) {
     const answer = await ask();
@@ -148,11 +150,11 @@ test('the preview does not take late lines for a low count', async () => {
   await late.clock.setFixedTime(minute + 50e3);
   await open(late, 'rules?tenant=shop');
   await late.getByRole('button', { name: 'Edit Low', exact: true }).click();
-  assert.match(await late.locator('.sidepanel .would').textContent(), /^It would not have fired/);
+  assert.match(await verdictOf(late), /^It would not have fired/);
   await late.close();
 });
 
-test('the preview takes longer steps if its query lacks memory, and says so', async () => {
+test('the chart takes longer steps if its query lacks memory, and says so', async () => {
   await log('kaboom', 3 * 3600e3, 'rare');
   const small = await newPage();
   const previewOfDay = async () => {
@@ -160,15 +162,15 @@ test('the preview takes longer steps if its query lacks memory, and says so', as
     await small.locator('.row').first().waitFor();
     await small.getByRole('button', { name: 'Save or share', exact: true }).click();
     await small.getByRole('button', { name: 'Create alert', exact: true }).click();
-    return small.locator('.sidepanel .would').textContent();
+    return verdictOf(small);
   };
-  const note = small.getByText('evaluates the rule only every 5 minutes');
+  const note = small.getByText('has a value only every 5 minutes');
   assert.match(await previewOfDay(), /^It would have fired once/);
   assert.equal(await note.count(), 0);
 
   const hasShortStep = ({ pathname, searchParams }) =>
     pathname.endsWith('/query_range') && searchParams.get('step') === '60';
-  await small.route(hasShortStep, (route) => route.fulfill({ status: 400, body: 'the query needs too much memory' }));
+  await small.route(hasShortStep, (route) => route.fulfill({ status: 400, body: 'in any words' }));
   assert.match(await previewOfDay(), /^It would have fired once/);
   assert.equal(await note.count(), 1);
   await small.close();
@@ -191,4 +193,55 @@ test('groups that are too many to list are not said to have no lines, or to be s
   assert.equal(await many.getByText('No lines match').count(), 0);
   assert.equal(await many.getByLabel('Watched groups').count(), 0);
   await many.close();
+});
+
+async function formOf(text, from) {
+  await open(page, find(text, { tenant: 'shop', from }));
+  await page.locator('.row').first().waitFor();
+  await button('Alert').click();
+  return verdictOf(page);
+}
+
+test('the form counts the firings that the audit counts, in the newest week', async () => {
+  const hour = Date.now() - (Date.now() % 3600e3) - 50 * 3600e3;
+  const burst = Array.from({ length: 100 }, (_, i) => [nano(hour + 61e3 + i * 1e3), 'refused']);
+  for (const service_name of ['cards', 'loans']) await push({ service_name }, burst, tenant);
+  const expr = 'sum by (service_name) (count_over_time({service_name=~".+"} |= "refused" [5m])) > 0';
+  const url = `${store}/logstore/api/v1/search/audit?${new URLSearchParams({ expr, since: '7d' })}`;
+  const group = `&group=${encodeURIComponent('{interval: 1m, rules: [{}]}')}`;
+  const { audit } = await (await fetch(url + group, { headers: tenant })).json();
+  assert.equal(audit.replayed.count, 2);
+
+  // This store evaluates each second, and a week has too many seconds.
+  const everyMinute = (route) =>
+    route.continue({
+      url: route
+        .request()
+        .url()
+        .replace(/&group=[^&]*/, group),
+    });
+  await page.route('**/search/audit?*', everyMinute);
+  const twice = /^It would have fired 2 times above 0 for cards, loans, last at \d{4}-\d\d-\d\d \d\d:\d2\.$/;
+  assert.match(await formOf('refused', 'now-7d'), twice);
+  assert.equal(await form.getByText('Only the time since').count(), 0);
+  assert.match(await formOf('refused', 'now-30d'), twice);
+  await form.getByText('Only the time since').waitFor();
+  await page.unroute('**/search/audit?*');
+});
+
+test('the form shows the warnings of its chart, and the requests that have failed', async () => {
+  await page.route(/query_range.*count_over_time/, async (route) => {
+    const json = { ...(await (await route.fetch()).json()), warnings: ['a member is unreachable'] };
+    await route.fulfill({ json });
+  });
+  await page.route(/rules\?format=json/, (route) => route.fulfill({ status: 500, body: 'the bucket is down' }));
+  await formOf('OutOfMemoryError', 'now-1h');
+  await form.getByText('a member is unreachable').waitFor();
+  await form.getByText('A lookup failed: the bucket is down').waitFor();
+
+  await page.route('**/search/audit?*', (route) => route.fulfill({ status: 503, body: 'too busy' }));
+  await form.getByLabel('Pending period').selectOption('1m');
+  await form.getByText('The replay failed.').waitFor();
+  await form.getByText('could not be checked: too busy').waitFor();
+  await page.unrouteAll({ behavior: 'ignoreErrors' });
 });

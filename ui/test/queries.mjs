@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
@@ -7,7 +6,7 @@ const { canSplit, splitBy, withFigure } = await source('explore/charts/split.ts'
 const { titleOf } = await source('explore/charts/title.ts');
 const { allLevels, levelsIn, onlyLevels } = await source('explore/fields/levels.ts');
 const { isMetric, logPart } = await source('logql.ts');
-const { durationMs, endingWith, firings, ruleYAML, toStored } = await source('saved/rule.ts');
+const { labelsText, readLabels, ruleYAML, toStored } = await source('saved/rule.ts');
 
 test('a chart is split by a label or a field', () => {
   const pod = { name: 'pod', sources: ['label'] };
@@ -62,43 +61,19 @@ test('a rule includes the newest lines on request', () => {
   assert.doesNotMatch(yaml(rule), /lines/);
 });
 
-test('a preview ends with the values at the end of its range', () => {
-  const series = (pod, ...values) => ({ metric: { pod }, values: values.map(([at, v]) => [at, `${v}`]) });
-  const steps = [series('a', [0, 1], [60, 9]), series('b', [60, 9]), series('c', [0, 1])];
-  const got = endingWith(steps, [series('d', [30, 9]), series('a', [30, 2])], 30e3);
-  assert.deepEqual(got, [series('a', [0, 1], [30, 2]), series('c', [0, 1]), series('d', [30, 9])]);
-  const schedule = { step: 60e3, end: 30e3, wait: 0, keep: 0 };
-  const fired = got.map(({ values }) => firings(values, { op: '>', limit: 5 }, schedule));
-  assert.deepEqual(fired, [[], [], [[30e3, 30e3]]]);
-});
-
-test('the end of a range is no whole step', () => {
-  const fired = (wait, ...seconds) =>
-    firings(
-      seconds.map((at) => [at, '9']),
-      { op: '>', limit: 5 },
-      { step: 60e3, end: 80e3, wait, keep: 0 },
-    );
-  assert.deepEqual(fired(60e3, 60, 80), []);
-  assert.deepEqual(fired(20e3, 60, 80), [[80e3, 80e3]]);
-  assert.deepEqual(fired(0, 0, 60, 80), [[0, 80e3]], 'it meets the alerts that begin at the end');
-});
-
-test('an alert would have fired when the ruler says so', () => {
-  const minutes = (values, rule, example) => {
-    const [wait, keep] = [example.for, example.keep_firing_for ?? '0s'].map(durationMs);
-    const schedule = { step: 60e3, end: (example.holds.length - 1) * 60e3, wait, keep };
-    return firings(values, rule, schedule).map((times) => times.map((ms) => ms / 60e3).join('-'));
-  };
-  const examples = JSON.parse(readFileSync(new URL('../../pkg/ruler/rules/testdata/firings.json', import.meta.url)));
-  for (const example of examples) {
-    const values = [...example.holds].map((letter, i) => [i * 60, letter === 'x' ? '9' : '1']);
-    assert.deepEqual(minutes(values, { op: '>', limit: 5 }, example), example.fires);
-    assert.deepEqual(minutes(values, { op: '>=', limit: 9 }, example), example.fires);
-    assert.deepEqual(minutes(values, { op: '>', limit: 9 }, example), []);
-    const low = values.map(([at, value]) => [at, `${-value}`]);
-    assert.deepEqual(minutes(low, { op: '<', limit: -5 }, example), example.fires);
-    const present = values.filter(([, value]) => value === '9');
-    assert.deepEqual(minutes(present, {}, example), example.fires);
+test('labels are read as they are typed, and written so that they read the same', () => {
+  for (const [text, want] of [
+    ['', {}],
+    ['team=shop, env=prod,', { team: 'shop', env: 'prod' }],
+    ['team = the shop env=prod', { team: 'the shop', env: 'prod' }],
+    ['team="a, b=c"', { team: 'a, b=c' }],
+    ['team="a, b=c", to="say \\"x\\", y=\\\\", none=""', { team: 'a, b=c', to: 'say "x", y=\\', none: '' }],
+    ['team="a, b=c', false],
+    ['team', false],
+    ['team=, env=prod', false],
+    ['a=b, c.d=e', false],
+  ]) {
+    assert.deepEqual(readLabels(text), want, text);
+    if (want) assert.deepEqual(readLabels(labelsText(want)), want, text);
   }
 });

@@ -91,9 +91,9 @@ test('alerts for no lines and for too few say that nobody is notified', async ()
   await button('Save or share').click();
   await button('Create alert').click();
   const form = page.getByRole('complementary', { name: 'New alert rule' });
-  const saved = async (name) => {
+  const saved = async (name, action = 'Save rule') => {
     await form.getByLabel('Name', { exact: true }).fill(name);
-    await button('Save rule').click();
+    await button(action).click();
     await form.getByText('Saved, but nobody will be notified.').waitFor();
     return (await fetch(`${store}/loki/api/v1/rules/alerts/${name}`)).text();
   };
@@ -109,7 +109,7 @@ test('alerts for no lines and for too few say that nobody is notified', async ()
   assert.match(await saved('CronSlow'), /or vector\(0\)\) < 15.*range lines 3/s);
   await form.getByLabel('Condition').selectOption('none');
   await form.getByText('It would have fired once, from').waitFor();
-  assert.match(await saved('CronSilent'), /absent_over_time/);
+  assert.match(await saved('CronSilent', 'Save as new'), /absent_over_time/);
   await button('Close', form).click();
   await go(page, 'rules');
   await page.getByText('Nobody is notified of these alerts').waitFor();

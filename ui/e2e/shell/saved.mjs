@@ -6,7 +6,7 @@ import { look } from '../axe.mjs';
 import { find, nano, newPage, open, push, store } from '../browser.mjs';
 import { source } from '../source.mjs';
 
-const { command, grafanaPanel, threshold, union } = await source('saved/export.ts');
+const { command, grafanaPanel, threshold } = await source('saved/export.ts');
 const page = await newPage();
 const query = '{app="saved"} |= "it\'s late"';
 
@@ -29,8 +29,7 @@ test('a query becomes a command and a panel', () => {
   for (const name of ['mode', 'sort']) assert.ok(name in chart.options.tooltip, name);
 });
 
-test('times of alerts are joined, and a threshold is proposed', () => {
-  assert.deepEqual(union([[5, 9], [1, 3], [2, 4]]), [[1, 4], [5, 9]]);
+test('a threshold is proposed', () => {
   assert.equal(threshold([1, 1, 1, 1, 31]), 11);
   assert.equal(threshold([]), 0);
 });

@@ -75,7 +75,7 @@ test('a rule that a colleague has saved in the meantime stays', async () => {
     { alert: 'Beside', expr: 'vector(2)' },
   ];
   await setGroup('alerts', { name: 'Late', rules });
-  await button('Save rule').click();
+  await button('Save as new').click();
   await form.getByRole('alert').getByText('already exists').waitFor();
   assert.deepEqual((await stored('alerts')).slice(0, 2), rules);
   await save('Replace rule');
@@ -115,4 +115,24 @@ test('a rule is edited and deleted, and the rest of its group stays', async () =
   await deleted;
   assert.deepEqual(await stored('shop'), [recorded]);
   assert.match(await (await api('/shop/load')).text(), /interval: 42s/);
+});
+
+test('a saved rule is corrected, or saved as a new one, with its labels as they are shown', async () => {
+  const mine = async () =>
+    (await stored('alerts')).filter((r) => r.alert.startsWith('Pay')).map((r) => [r.alert, r.labels]);
+  await newAlert('service:orders');
+  await field('Name').fill('Paymnets');
+  await field('Labels').fill('team="a, b=c", severity=page');
+  assert.equal(await field('Severity').inputValue(), 'page');
+  await save('Save rule');
+  await field('Name').fill('Payments');
+  await save('Save changes');
+  const first = ['Payments', { severity: 'page', team: 'a, b=c' }];
+  assert.deepEqual(await mine(), [first]);
+
+  await field('Severity').selectOption('info');
+  assert.ok(await button('Save as new').isDisabled(), 'its name is taken');
+  await field('Name').fill('PayLater');
+  await save('Save as new');
+  assert.deepEqual((await mine()).sort(), [['PayLater', { severity: 'info', team: 'a, b=c' }], first]);
 });

@@ -18,7 +18,9 @@ test('the preview of "Has no lines" draws the lines, and fires where they end', 
     await click(button('Save or share'));
     await click(button('Create alert'));
     await form.getByLabel('Condition').selectOption('none');
-    await form.getByText(/^It would have fired once.* from 12:35 to 13:00/).waitFor();
+    await form
+      .getByText(/^It would have fired once.* from 2021-05-04 12:35, and was still firing at 2021-05-04 13:00/)
+      .waitFor();
     await shot(page, 'alert-no-lines');
     const path = await form.locator('.trial path[style]').getAttribute('d');
     const heights = [...path.matchAll(/ ([\d.]+)h0/g)].map(([, y]) => 100 - y);

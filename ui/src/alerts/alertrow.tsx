@@ -7,6 +7,7 @@ import { Note, useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
 import { levelOf } from '../level';
 import { lineParams } from '../links';
+import { Notice } from '../parts';
 import type { Meaning } from '../saved/meaning';
 import { clockText } from '../span';
 import { emptyGroup } from '../text';
@@ -26,19 +27,23 @@ function Lines({ query, start, end, value }: { query: string; start: number; end
     (signal) => queryRange({ query, start, end, limit: shownLines }, 'Source=ui', signal),
     [query, end, value],
   );
-  if (!loaded.data?.entries.length) return <Note state={loaded} empty="No lines were found." />;
+  const { entries = [], warnings = [] } = loaded.data ?? {};
   return (
-    <ol class="counted">
-      {loaded.data.entries.map((entry) => (
-        <li key={entry.id}>
-          <a href={address('explore', { ...lineParams(query, entry, []), as: 'search' })}>
-            <time>{clockText(nsToMs(entry.ts), true)}</time>
-            <b class={levelOf(entry)}>{levelOf(entry).replace('unknown', '')}</b>
-            <span>{headline(entry).slice(0, 400) || entry.line.slice(0, 400)}</span>
-          </a>
-        </li>
-      ))}
-    </ol>
+    <>
+      {warnings.length > 0 && <Notice kind="odd">{warnings.join(' ')}</Notice>}
+      {!entries.length && <Note state={loaded} empty="No lines were found." />}
+      <ol class="counted" hidden={!entries.length}>
+        {entries.map((entry) => (
+          <li key={entry.id}>
+            <a href={address('explore', { ...lineParams(query, entry, []), as: 'search' })}>
+              <time>{clockText(nsToMs(entry.ts), true)}</time>
+              <b class={levelOf(entry)}>{levelOf(entry).replace('unknown', '')}</b>
+              <span>{headline(entry).slice(0, 400) || entry.line.slice(0, 400)}</span>
+            </a>
+          </li>
+        ))}
+      </ol>
+    </>
   );
 }
 

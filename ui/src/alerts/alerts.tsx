@@ -14,27 +14,20 @@ import { type Rules, urgency, useRules } from './status';
 // mostFolded is how many alerts the list shows until it is unfolded, so that the rules stay in reach.
 const mostFolded = 12;
 
-// Missed names the last alert that fired and ended without a notification.
-function Missed({ groups }: Pick<Rules, 'groups'>) {
+function Notices({ groups, warnings }: Rules) {
+  // This is the last alert that fired and ended without a notification.
   const [last] = groups
     .flatMap((group) => group.rules)
     .flatMap(({ name, history = [] }) => history.map(({ undeliveredAt: at }) => ({ name, at: at ?? '' })))
     .filter(({ at }) => at)
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
-  if (!last) return null;
-  return (
-    <Notice kind="odd">
-      <strong>Nobody was notified.</strong> Alerts fired and ended while Alertmanager could not be reached. The last was{' '}
-      {last.name} at {timeText(last.at)}. The rules below mark them as not delivered.
-    </Notice>
-  );
-}
-
-function Notices({ groups, warnings }: Rules) {
+  const missed = warnings.some(wasUndelivered) && last;
   const unheard = useFeatures()?.alertmanager === false;
   const failures = groups.flatMap((group) => group.undelivered ?? []);
   const [failure] = failures.sort((a, b) => a.working - b.working || Date.parse(a.since) - Date.parse(b.since));
-  const others = warnings.filter((warning) => !isUndelivered(warning) && !wasUndelivered(warning));
+  const others = warnings.filter(
+    (warning) => !(failure && isUndelivered(warning)) && !(missed && wasUndelivered(warning)),
+  );
   return (
     <>
       {failure && (
@@ -44,7 +37,12 @@ function Notices({ groups, warnings }: Rules) {
           store’s log.
         </Notice>
       )}
-      {warnings.some(wasUndelivered) && <Missed groups={groups} />}
+      {missed && (
+        <Notice kind="odd">
+          <strong>Nobody was notified.</strong> Alerts fired and ended while Alertmanager could not be reached. The last
+          was {last.name} at {timeText(last.at)}. The rules below mark them as not delivered.
+        </Notice>
+      )}
       {unheard && groups.some((group) => group.rules.some((rule) => rule.type !== 'recording')) && (
         <Notice kind="odd">
           Nobody is notified of these alerts: no Alertmanager is configured (<code>ruler.alertmanager_url</code>).

@@ -4,7 +4,7 @@ import { loadFeatures } from '../features';
 import { inScope, scopeSelector } from '../home/scope';
 import { quote, selectorOf } from '../logql';
 import { endedUndelivered, undelivered } from '../messages.json';
-import { usePoll } from '../operate/poll';
+import { orNone, usePoll } from '../operate/poll';
 
 export interface Alert {
   labels: Labels;
@@ -65,29 +65,30 @@ async function belongs(
 }
 
 // useFiring lists the alerts that fire within a scope, the oldest first. A store without a ruler has none, and a
-// restricted user sees none.
+// restricted user sees none. doubt has the store's warnings, or the failure of the request.
 export function useFiring(scope: string[] = []) {
   const key = scopeSelector(scope);
   const load = async (signal: AbortSignal) => {
     type Answer = { data?: { alerts?: Alert[] }; warnings?: string[] };
     const { restricted } = await loadFeatures();
-    const body = restricted ? null : await json<Answer>('/prometheus/api/v1/alerts', {}, signal).catch(() => null);
+    const body = restricted ? {} : await orNone(json<Answer>('/prometheus/api/v1/alerts', {}, signal), {});
     let listed: Promise<string[]> | undefined;
     const services = () => {
       listed ??= labelValues('service_name', Date.now() - dayMs, Date.now(), key, signal);
       return listed;
     };
     const alerts: Alert[] = [];
-    for (const alert of body?.data?.alerts ?? []) {
+    for (const alert of body.data?.alerts ?? []) {
       // In doubt an alert is shown.
       if (alert.state === 'firing' && (await belongs(alert, scope, services, signal).catch(() => true)))
         alerts.push(alert);
     }
     signal.throwIfAborted();
     alerts.sort((a, b) => Date.parse(a.activeAt) - Date.parse(b.activeAt));
-    const warnings = body?.warnings ?? [];
-    return { key, alerts, undelivered: warnings.some(isUndelivered), missed: warnings.some(wasUndelivered) };
+    return { key, alerts, warnings: body.warnings ?? [] };
   };
-  const { data } = usePoll(load, 30000, [key]);
-  return data?.key === key ? data : { alerts: [], undelivered: false, missed: false };
+  const { data, error } = usePoll(load, 30000, [key]);
+  const { alerts = [], warnings = [] } = data?.key === key ? data : {};
+  const doubt = error ?? warnings.join(' ');
+  return { alerts, undelivered: warnings.some(isUndelivered), missed: warnings.some(wasUndelivered), doubt };
 }

@@ -90,6 +90,8 @@ export function RulesPart({ rules }: { rules: Rules }) {
   );
   rows.sort((a, b) => urgency(a.state) - urgency(b.state));
   const having = (state: string) => rows.filter((row) => !state || row.state === state);
+  // A filter ends with its last rule, and when the rules are too few to offer one.
+  if (only && (rows.length <= 5 || !having(only).length)) setOnly('');
   const create = () => openAlert({ query: loadHistory()[0]?.query ?? '', range: preview });
   return (
     <section id="rules" aria-label="Rules">
@@ -121,6 +123,7 @@ export function RulesPart({ rules }: { rules: Rules }) {
           </button>
         )}
       </header>
+      {rules.unlisted && <Notice kind="odd">Failed to load the stored rules: {rules.unlisted}</Notice>}
       {error && <Notice kind="bad">Failed to delete the rule: {error}</Notice>}
       {rows.length === 0 ? (
         <p class="none">

@@ -52,19 +52,21 @@ export interface Rules {
   groups: Group[];
   warnings: string[];
   stored?: ListedRule[];
+  // unlisted is why the stored rules could not be loaded.
+  unlisted?: string;
 }
 
 // loadRules gets the state of the rules and, for a user who may change them, the rules as they are written.
 async function loadRules(signal: AbortSignal): Promise<Rules> {
-  const [status, stored] = await Promise.all([
+  const [status, listed] = await Promise.all([
     json<{ data: { groups: Group[]; meanings?: Record<string, Meaning> }; warnings?: string[] }>(
       '/prometheus/api/v1/rules',
       { meanings: 'true' },
       signal,
     ),
     loadFeatures()
-      .then((features) => (whyReadOnly(features) ? undefined : listRules(signal)))
-      .catch(() => undefined),
+      .then(async (features) => (whyReadOnly(features) ? {} : { stored: await listRules(signal) }))
+      .catch((error) => ({ unlisted: error.message })),
   ]);
   const groups = status.data.groups ?? [];
   for (const rule of groups.flatMap((group) => group.rules)) {
@@ -72,7 +74,7 @@ async function loadRules(signal: AbortSignal): Promise<Rules> {
     const present = (rule.alerts ?? []).flatMap((alert) => Object.keys(alert.labels));
     rule.labelNames = new Set(present.concat(rule.meaning.groups ?? []));
   }
-  return { groups, warnings: status.warnings ?? [], stored };
+  return { groups, warnings: status.warnings ?? [], ...listed };
 }
 
 export function useRules() {

@@ -12,7 +12,7 @@ import { withWorseLevels } from '../search/refine';
 import { nameText } from '../search/write';
 import { niceStep, resolveRange, untilNow } from '../time';
 import { Trial } from './alerttrial';
-import { Findings } from './audit';
+import { Findings, useAudit } from './audit';
 import { copy } from './copy';
 import { asFile } from './export';
 import { GroupBy, useLabels } from './groupby';
@@ -64,7 +64,8 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   };
   const [existing, setExisting] = useState<ListedRule[]>();
   // Without the list the store still refuses a name that is taken.
-  const loadExisting = () => listRules().then(setExisting, () => setExisting([]));
+  const [unlisted, setUnlisted] = useState('');
+  const loadExisting = async () => setUnlisted((await listRules().then(setExisting, (e) => e.message)) ?? '');
   useEffect(() => {
     if (readOnly === '') loadExisting();
   }, [readOnly]);
@@ -74,8 +75,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   const { start: selected, end } = useMemo(() => untilNow(resolveRange(range)), [range]);
   // In a few minutes around an incident, a rare event would look usual.
   const start = Math.min(selected, end - 3600e3);
-  // A day has the times of the rule's own evaluations. A longer interval is no step: the ruler may have run since.
-  const step = Math.max(Math.min(60e3, durationMs(edit?.interval ?? '1m')), niceStep(end - start, 1500));
+  const step = Math.max(60e3, niceStep(end - start, 1500));
   const preview = usePreview(input, edit?.rule.expr, start, end, step);
   const previewed = preview?.of === input;
   const { rule, search } = preview ?? {};
@@ -90,30 +90,39 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   const window = metric ? windowOf(input.q).replace(/^\$.*/, '5m') : (input.window ?? form?.window);
   // A job that is silent has no lines in the range of the preview.
   const since = Math.min(start, end - durationMs(window));
-  const { labels, fields } = useLabels(search?.logql ?? logPart(expr) ?? '', since, start, end);
+  const { labels, fields, error } = useLabels(search?.logql ?? logPart(expr) ?? '', since, start, end);
   const taken = (existing ?? []).map((r) => ruleName(r.rule));
   const typedName = details.name ?? (accepted.current ? proposeName(accepted.current, taken) : '');
   const name = typedName.trim();
   const stored = toStored({ ...details, name }, rule ?? unexplained(''), edited?.rule);
   const overwritten = rule?.groups?.find((label) => stored.labels?.[label] && !edit?.rule.labels?.[label]);
+  const records = !!edit?.rule.record;
+  // Only labels with templates can change which alerts fire.
+  const templates = Object.fromEntries(Object.entries(details.labels).filter(([, text]) => text?.includes('{{')));
+  const rules = [{ for: details.wait, keep_firing_for: stored.keep_firing_for, labels: templates }];
+  const settings = { interval: edit?.interval, query_offset: edit?.query_offset, limit: edit?.limit, rules };
+  const found = useAudit(records ? undefined : rule?.expr, settings, Math.max(start, end - durationMs('7d')), end);
 
   // A new alert replaces the only alert of its name, if the user agrees. In all other cases the name must be free.
   const renamed = !edited || ruleName(edited.rule) !== name;
-  const sameName = renamed && !status.saved ? (existing ?? []).filter((r) => ruleName(r.rule) === name) : [];
+  const sameName = renamed ? (existing ?? []).filter((r) => ruleName(r.rule) === name) : [];
   const [other] = sameName;
-  const replaces = !edited && sameName.length === 1 && other.rule.alert && !other.read_only;
-  const place = edited ?? (replaces ? other : { namespace: 'alerts', group: name });
-  const file = asFile(ruleYAML(place.group, stored));
-  const save = async () => {
+  const replaces = !edit && sameName.length === 1 && other.rule.alert && !other.read_only;
+  const newPlace = replaces ? other : { namespace: 'alerts', group: name };
+  const file = asFile(ruleYAML((edited ?? newPlace).group, stored));
+  const save = async (place: Place) => {
     setStatus({ busy: true });
     box.current!.focus(); // A disabled button would swallow Escape.
     // The proposed name must not change when the list has this rule.
     setDetails((now) => ({ ...now, name }));
     const error = await changeRule(place, stored).catch((e: Error) => e.message);
-    if (edited && !error) setEdited({ ...edited, rule: stored });
+    if (!error) setEdited({ ...place, rule: stored });
     await loadExisting();
     setStatus(error ? { error } : { saved: place });
   };
+  const isReady = previewed && rule && !overwritten && (!features || existing || unlisted);
+  const maySave = isReady && !status.busy && !status.saved && (!other || replaces);
+  const replacing = replaces && !status.busy && 'Replace rule';
   const newer =
     edited &&
     status.error?.startsWith(conflict) &&
@@ -122,7 +131,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
       (r) => r.namespace === edited.namespace && r.group === edited.group && ruleName(r.rule) === ruleName(edited.rule),
     );
 
-  const records = !!edit?.rule.record;
+  const { severity: typedSeverity, ...otherLabels } = details.labels;
   const title = edit ? 'Edit rule' : 'New alert rule';
   const inWindow = (v: string) => (metric ? { q: withWindow(input.q, v) } : { window: v });
   const setCondition = (next: string) => {
@@ -164,7 +173,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
       <form
         onSubmit={(e) => {
           e.preventDefault();
-          save();
+          save(edited && e.submitter?.id !== 'as-new' ? edited : newPlace);
         }}
       >
         <div class="scroll">
@@ -229,9 +238,9 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                 />
                 <Choice
                   label="Severity"
-                  value={details.severity}
+                  value={typedSeverity ?? details.severity}
                   values={['info', 'warning', 'critical']}
-                  set={(severity) => amend({ severity })}
+                  set={(severity) => amend({ severity, labels: otherLabels })}
                 />
               </div>
               {piped && (unit === 'percent' || input.min_lines !== undefined) && compares(when) && (
@@ -267,17 +276,12 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                   or a job stops logging, use “Has not logged for”.
                 </p>
               )}
-              {rule && preview?.series && (
-                <Trial
-                  {...{ rule, start, end }}
-                  step={preview.step}
-                  series={preview.series}
-                  onlyFiring={preview.onlyFiring}
-                  wait={durationMs(details.wait)}
-                  keep={durationMs(stored.keep_firing_for ?? '0s')}
-                />
-              )}
-              {rule && <Findings expr={rule.expr} search={search} start={start} end={end} />}
+              {rule && <Trial {...{ rule, found, start, end, step }} {...preview?.chart} />}
+              <Findings
+                {...{ found, search, start, end }}
+                warnings={preview?.chart?.warnings}
+                errors={[error, unlisted]}
+              />
               <LabelsInput labels={details.labels} set={(labels) => amend({ labels })} />
               <label>
                 Summary
@@ -348,20 +352,13 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
           {status.saved && !records && features?.alertmanager && <TestAlert {...status.saved} rule={name} />}
           <div class="do">
             {!readOnly && (
-              <button
-                type="submit"
-                class="b primary"
-                disabled={
-                  !previewed ||
-                  !rule ||
-                  !!overwritten ||
-                  (features && !existing) ||
-                  status.busy ||
-                  !!status.saved ||
-                  (other && !replaces)
-                }
-              >
-                {replaces && !status.busy ? 'Replace rule' : 'Save rule'}
+              <button type="submit" class="b primary" disabled={!maySave || (edited && !!other)}>
+                {edit ? 'Save rule' : edited ? 'Save changes' : replacing || 'Save rule'}
+              </button>
+            )}
+            {edited && !edit && (
+              <button type="submit" id="as-new" class="b" disabled={!maySave || !renamed}>
+                {replacing || 'Save as new'}
               </button>
             )}
             <button

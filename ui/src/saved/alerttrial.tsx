@@ -1,30 +1,32 @@
 // How an alert would have behaved in a past time range.
 import { useMemo } from 'preact/hooks';
-import type { Series } from '../api';
+import type { Labels, Series } from '../api';
 import { unitNamed, written } from '../explore/charts/measure';
 import { Icon } from '../icons/icon';
 import { Axis } from '../parts';
-import { clockText, spanText } from '../span';
+import { spanText } from '../span';
 import { emptyGroup } from '../text';
+import { local } from '../time';
 import { useZone } from '../zone';
-import { union } from './export';
+import type { Audit } from './audit';
 import type { Meaning } from './meaning';
-import { firings, holds, type Schedule } from './rule';
 import './alerttrial.css';
 
-type Interval = [from: number, to: number];
-
-interface Props extends Schedule {
+interface Props {
   rule: Meaning;
-  series: Series[];
+  series?: Series[];
+  // found is missing until the store has replayed the rule.
+  found?: Audit;
   start: number;
+  end: number;
+  step: number;
   onlyFiring?: boolean;
 }
 
 // mostDrawn is how many series the chart has, which is the number of its colours.
 const mostDrawn = 8;
 
-const nameOf = ({ metric }: Series, { groups = [] }: Meaning) =>
+const nameOf = (metric: Labels, { groups = [] }: Meaning) =>
   [...new Set([...groups, ...Object.keys(metric)])]
     .sort()
     .map((name) => metric[name] ?? emptyGroup)
@@ -41,7 +43,8 @@ function axisTop(value: number): number {
 
 // Chart draws the values of the query with the threshold, and shades the times in which the alert would have fired.
 // Of many series it has those that come closest to firing.
-function Chart({ rule, series, start, end, step, times }: Props & { times: Interval[] }) {
+function Chart({ rule, series = [], found, start, end, step }: Props) {
+  const firings = found?.firings ?? [];
   const order = rule.op?.[0] === '<' ? -1 : 1;
   const peaks = new Map(series.map((s) => [s, peakOf(s)]));
   const few = series.toSorted((a, b) => order * (peaks.get(b)! - peaks.get(a)!)).slice(0, mostDrawn);
@@ -49,7 +52,7 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
   const hasThreshold = rule.op && rule.form.when !== 'none';
   const most = axisTop(Math.max(limit * 1.25, ...few.map(peakOf)));
   const text = (value: number) => written(value, unitNamed(rule.unit));
-  const x = (ms: number) => Math.round((1000 * (ms - start)) / (end - start));
+  const x = (ms: number) => Math.round((1000 * (Math.min(ms, end) - start)) / (end - start));
   const y = (value: number) => (100 - (100 * Math.max(0, value || 0)) / most).toFixed(1);
   // With round ends, a segment of no length shows a lone value as a dot.
   const path = ({ values }: Series) =>
@@ -64,9 +67,10 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
         ))}
       </div>
       <svg viewBox="0 0 1000 100" preserveAspectRatio="none" role="img" aria-label="Values with the threshold">
-        {times.map(([from, to]) => (
-          <rect key={from} x={x(from)} width={Math.max(2, x(to) - x(from))} y="0" height="100" />
-        ))}
+        {firings.map(({ from, to }, i) => {
+          const [left, right] = [from, to].map((time) => x(Date.parse(time)));
+          return <rect key={i} x={left} width={Math.max(2, right - left)} y="0" height="100" />;
+        })}
         <path class="grid" d="M0 0H1000M0 50H1000" />
         {few.map((s, i) => (
           <path key={i} style={{ stroke: colour(i) }} d={path(s).join('')} />
@@ -76,9 +80,9 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
       <Axis start={start} end={end} />
       <ul aria-label="Legend">
         {few.map((s, i) => (
-          <li key={i} title={nameOf(s, rule)}>
+          <li key={i} title={nameOf(s.metric, rule)}>
             <i style={{ background: colour(i) }} />
-            <span class="cut">{nameOf(s, rule) || rule.quantity || 'value'}</span>
+            <span class="cut">{nameOf(s.metric, rule) || rule.quantity || 'value'}</span>
           </li>
         ))}
         {series.length > few.length && <li>{series.length - few.length} more not drawn</li>}
@@ -88,7 +92,7 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
             threshold {text(limit)}
           </li>
         )}
-        {times.length > 0 && (
+        {firings.length > 0 && (
           <li>
             <i class="fired" />
             firing
@@ -100,11 +104,11 @@ function Chart({ rule, series, start, end, step, times }: Props & { times: Inter
 }
 
 // Ages lists the groups that are watched for silence, the longest silence first.
-function Ages({ rule, series, end, step, onlyFiring }: Props) {
+function Ages({ rule, series = [], end, step, onlyFiring }: Props) {
   const ages = series.flatMap((s) => {
     const [time, age] = s.values.at(-1)!;
     if (onlyFiring && time * 1e3 < end - step) return []; // It has stopped firing, so its age is unknown.
-    return { name: nameOf(s, rule) || 'All lines', age: Math.max(0, Number(age) + end / 1e3 - time) };
+    return { name: nameOf(s.metric, rule) || 'All lines', age: Math.max(0, Number(age) + end / 1e3 - time) };
   });
   if (onlyFiring && !ages.length) return null;
   if (!ages.length) return <p class="why">No lines match within the window, so this alert cannot fire yet.</p>;
@@ -113,7 +117,7 @@ function Ages({ rule, series, end, step, onlyFiring }: Props) {
       {ages
         .sort((a, b) => b.age - a.age)
         .map(({ name, age }) => (
-          <li key={name} class={holds(age, rule) ? 'why' : ''}>
+          <li key={name} class={age > rule.limit ? 'why' : ''}>
             {name} <span>last logged {written(Math.round(age), 's')} ago</span>
           </li>
         ))}
@@ -122,44 +126,46 @@ function Ages({ rule, series, end, step, onlyFiring }: Props) {
 }
 
 // Trial goes through all values, which a key in another field of the form must not repeat.
-export const Trial = (props: Props) => useMemo(() => <Outcome {...props} />, [...Object.values(props), useZone()]);
+export const Trial = (props: Props) =>
+  useMemo(() => <Outcome {...props} />, [props.rule, props.series, props.found, useZone()]);
+
+const dated = (time: string) => local(Date.parse(time)).slice(0, 16);
+
+// verdict says what the store's replay has found. Only firings need other words than the store's, for the user's zone.
+function verdict({ rule, found }: Props) {
+  if (!found) return 'Checking…';
+  const { replayed, firings = [], summary = 'The replay failed.' } = found;
+  const last = firings.at(-1);
+  if (!replayed || !last) return summary;
+  const once = replayed.count === 1;
+  const names = [...new Set(firings.map(({ labels }) => nameOf(labels, rule)))];
+  const side = { '>': 'above', '<': 'below' }[rule.op ?? ''];
+  const open = firings.find((firing) => firing.still_firing);
+  return (
+    <span>
+      It would have fired <b>{once ? 'once' : `${replayed.count} times`}</b>
+      {side && rule.form.when !== 'none' && ` ${side} ${written(rule.limit, unitNamed(rule.unit))}`}
+      {names[0] && ` for ${names.slice(0, 3).join(', ')}`}
+      {names.length > 3 && ' and others'}, {once ? 'from' : 'last at'} {dated(last.from)}
+      {open ? `, and was still firing at ${dated(open.to)}` : once && ` to ${dated(last.to)}`}.
+    </span>
+  );
+}
 
 function Outcome(props: Props) {
-  const { rule, series, start, end, step } = props;
-  const fired = series
-    .map((s) => ({ name: nameOf(s, rule), at: firings(s.values, rule, props) }))
-    .filter(({ at }) => at.length > 0);
-  const times = union(fired.flatMap(({ at }) => at));
-  const [first] = times;
-  const names = fired
-    .slice(0, 3)
-    .map(({ name }) => name)
-    .join(', ');
-  const side = { '>': 'above', '<': 'below' }[rule.op ?? ''];
-  const once = times.length === 1;
+  const { rule, series, found, start, step } = props;
+  // The first evaluation comes a little after the start, even if the whole range was replayed.
+  const since = found?.replayed?.since ?? '';
   return (
     <>
-      {series.length > 0 && <Chart {...props} times={times} />}
-      <p class={first ? 'would bad' : 'would'} role="status">
+      {!!series?.length && <Chart {...props} />}
+      <p class={found?.firings?.length ? 'would bad' : 'would'} role="status">
         <Icon name="bell-ring" />
-        {first ? (
-          <span>
-            It would have fired <b>{once ? 'once' : `${times.length} times`}</b>
-            {side && rule.form.when !== 'none' && ` ${side} ${written(rule.limit, unitNamed(rule.unit))}`}
-            {names && ` for ${names}`}
-            {fired.length > 3 && ` and ${fired.length - 3} more`}
-            {once ? `, from ${clockText(first[0])} to ${clockText(first[1])}.` : `, first at ${clockText(first[0])}.`}
-          </span>
-        ) : (
-          `It would not have fired in the ${Date.now() - end < 600e3 ? 'last' : 'selected'} ${spanText(end - start)}.`
-        )}
+        {verdict(props)}
       </p>
-      {step > 60e3 && (
-        <p class="small quiet">
-          This preview evaluates the rule only every {spanText(step)}, so it may miss or join short incidents.
-        </p>
-      )}
-      {rule.form.when === 'silent' && <Ages {...props} />}
+      {Date.parse(since) > start + 300e3 && <p class="small quiet">Only the time since {dated(since)} was replayed.</p>}
+      {step > 60e3 && <p class="small quiet">The chart has a value only every {spanText(step)}.</p>}
+      {series && rule.form.when === 'silent' && <Ages {...props} />}
     </>
   );
 }

@@ -9,11 +9,11 @@ import { selectorOf } from '../logql';
 // useLabels returns the labels of the streams of a log query since a time, and its fields from start on.
 export function useLabels(log: string, since: number, start: number, end: number) {
   const selector = selectorOf(log);
-  const { data = [] } = useLoad(
+  const { data = [], error } = useLoad(
     async (signal) => (selector ? labelNames(since, end, selector, signal) : []),
     [selector, since],
   );
-  const { data: fields = [] } = useLoad(async () => {
+  const { data: fields = [], error: ofFields } = useLoad(async () => {
     const known = await knownFields(log);
     if (known)
       return [...(known.parts ?? []), ...known.fields]
@@ -22,7 +22,7 @@ export function useLabels(log: string, since: number, start: number, end: number
     return selector ? (await detectedFields(log, start, end, true)).map((field) => field.label) : [];
   }, [log]);
   const labels = data.filter((name) => !name.startsWith('__'));
-  return { labels, fields };
+  return { labels, fields, error: error ?? ofFields };
 }
 
 interface Props {

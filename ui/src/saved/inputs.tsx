@@ -1,6 +1,6 @@
 // The inputs of the form of an alert.
 import { useEffect, useState } from 'preact/hooks';
-import { durationMs } from './rule';
+import { type Details, durationMs, labelsText, readLabels } from './rule';
 
 interface Props {
   label: string;
@@ -86,23 +86,14 @@ export const Duration = (props: Props) => (
   />
 );
 
-// pairsOf reads "team=shop, env=prod". It has undefined for what is no pair.
-const pairsOf = (text: string) =>
-  text
-    .split(/[,\s]\s*(?=[\w.-]+\s*=)|,$/)
-    .filter(Boolean)
-    .map((pair) => /^([a-zA-Z]\w*)\s*=\s*("?)(.+)\2$/.exec(pair.trim())?.filter((_, i) => i % 2));
-
-type Labels = Record<string, string | undefined>;
+type Labels = Details['labels'];
 
 export const LabelsInput = ({ labels, set }: { labels: Labels; set: (labels: Labels) => void }) => (
   <Checked
     label="Labels"
     hint="team=payments, env=prod"
-    value={Object.entries(labels)
-      .map((pair) => pair.join('='))
-      .join(', ')}
-    problem={(text) => (pairsOf(text).every(Boolean) ? '' : 'Enter name=value pairs, such as team=payments, env=prod.')}
-    set={(text) => set(Object.fromEntries(pairsOf(text) as string[][]))}
+    value={labelsText(labels)}
+    problem={(text) => (readLabels(text) ? '' : 'Enter name=value pairs, such as team=payments, env=prod.')}
+    set={(text) => set(readLabels(text) || {})}
   />
 );

@@ -1,5 +1,4 @@
-// A rule as its form shows it: its stored form, and the times in which it would have fired.
-import { keyOf, type Series } from '../api';
+// A rule as its form shows it: its stored form, and the threshold to propose.
 import { unitNamed } from '../explore/charts/measure';
 import { durationMs } from '../units';
 import { threshold as highThreshold } from './export';
@@ -80,48 +79,18 @@ export const ruleYAML = (group: string, rule: StoredRule) =>
 
 export { durationMs };
 
-// holds tells whether a value meets the condition of a rule.
-export const holds = (value: number, { op, limit }: Meaning) =>
-  !op ||
-  (op === '!='
-    ? value !== limit
-    : op.includes(value > limit ? '>' : value < limit ? '<' : value === limit ? '=' : '!'));
+// pair matches name=value with its separator. A value in quotes may have anything.
+const pair = /([a-zA-Z]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^",\s].*?))(?:[,\s]+(?=[\w.-]+\s*=)|,?$)/gy;
 
-// Schedule has the times of a rule's evaluations, and its waits, in milliseconds.
-export interface Schedule {
-  step: number;
-  end: number;
-  wait: number;
-  keep: number;
-}
+// readLabels reads 'team=shop, env="a, b"'. It returns false for any other text.
+export const readLabels = (text: string) =>
+  !text.replace(pair, '') &&
+  Object.fromEntries([...text.matchAll(pair)].map((m) => [m[1], m[3] ?? m[2].replace(/\\(["\\])/g, '$1')]));
 
-// endingWith ends the series of a range query with their values at the end of the range. The store's last step lies
-// beyond it, and the window of that step may still lack lines.
-export function endingWith(series: Series[], newest: Series[], end: number): Series[] {
-  const byLabels = new Map<string, Series>();
-  const past = series.map((s) => ({ ...s, values: s.values.filter(([seconds]) => seconds * 1e3 < end) }));
-  for (const s of [...past, ...newest]) {
-    const key = keyOf(s);
-    if (s.values.length) byLabels.set(key, { ...s, values: [...(byLabels.get(key)?.values ?? []), ...s.values] });
-  }
-  return [...byLabels.values()];
-}
-
-// firings are the times from when the alert of a series fires until it is resolved, or until the last evaluation. The
-// form does not ask the store, so that it follows each key. pkg/ruler/rules/testdata/firings.json ties it to the ruler.
-export function firings(values: [number, string][], rule: Meaning, { step, end, wait, keep }: Schedule) {
-  const whole = (ms: number) => Math.ceil(ms / step) * step;
-  const runs: { since: number; from?: number; to: number }[] = [];
-  for (const [seconds, text] of values) {
-    if (!holds(Number(text), rule)) continue;
-    const at = Math.min(seconds * 1e3, end);
-    if (!runs.length || at > runs.at(-1)!.to) runs.push({ since: at, to: at });
-    const run = runs.at(-1)!;
-    if (at - run.since >= wait) run.from ??= at;
-    run.to = at + step + (run.from === undefined ? 0 : whole(keep));
-  }
-  return runs.flatMap(({ from, to }): [number, number][] => (from === undefined ? [] : [[from, Math.min(to, end)]]));
-}
+export const labelsText = (labels: Details['labels']) =>
+  Object.entries(labels)
+    .map(([name, v = '']) => `${name}=${/^[^\s,"=]+$/.test(v) ? v : `"${v.replace(/["\\]/g, '\\$&')}"`}`)
+    .join(', ');
 
 // lowThreshold proposes half of the median of the values above zero.
 function lowThreshold(values: number[]): number {

@@ -19,8 +19,10 @@ export interface ListedRule {
   group: string;
   rule: StoredRule;
   read_only?: boolean;
-  // interval is that of the group.
+  // These are settings of the group.
   interval?: string;
+  query_offset?: string;
+  limit?: number;
 }
 
 const path = '/loki/api/v1/rules';
