@@ -48,16 +48,6 @@ export function command(typed: string, range: Range, shown?: Shown): string {
 // asFile is the same group as the file of a ruler begins: with the list of its groups.
 export const asFile = (group: string) => 'groups:\n  - ' + group.trimEnd().replaceAll('\n', '\n    ') + '\n';
 
-// union joins times that overlap: several series that cross the threshold together are one alarm.
-export function union(times: [number, number][]): [number, number][] {
-  const out: [number, number][] = [];
-  for (const [from, to] of [...times].sort((a, b) => a[0] - b[0])) {
-    const last = out[out.length - 1];
-    if (last && from <= last[1]) last[1] = Math.max(last[1], to); else out.push([from, to]);
-  }
-  return out;
-}
-
 // threshold proposes a value a third of the way from what is usual to what was highest, so that a fault does not cross it time and again.
 export function threshold(values: number[]): number {
   const all = values.filter(Number.isFinite).sort((a, b) => a - b);
