@@ -53,17 +53,17 @@ export function ScopeBar({ range }: { range: Range }) {
 
 // Firing names the oldest alert of the scope.
 function Firing({ scope }: { scope: string[] }) {
-  const { alerts, undelivered, missed } = useFiring(scope);
+  const { alerts, undelivered, missed, doubt } = useFiring(scope);
   if (!alerts.length) {
-    return missed ? (
-      <a class="state odd" href="#/alerts">
-        An alert ended and was not delivered
+    return doubt ? (
+      <a class="state odd" href="#/alerts" title={doubt}>
+        {missed ? 'An alert ended and was not delivered' : 'Check the alerts'}
       </a>
     ) : null;
   }
   const { alertname, service_name: service } = alerts[0].labels;
   return (
-    <a class="state bad" href="#/alerts">
+    <a class="state bad" href="#/alerts" title={doubt}>
       {alertname} firing{service && ` in ${service}`} since {clockText(Date.parse(alerts[0].activeAt))}
       {alerts.length > 1 && `, ${alerts.length - 1} more`}
       {undelivered && ', not delivered'}
