@@ -32,8 +32,8 @@ const message = (text) =>
   );
 
 // setRule stores a group of one rule, and waits until the status of the rule passes a test.
-async function setRule(rule, passes) {
-  const body = JSON.stringify({ name: rule.alert, limit: 1, rules: [rule] });
+async function setRule(rule, passes, interval) {
+  const body = JSON.stringify({ name: rule.alert, interval, limit: 1, rules: [rule] });
   const answer = await fetch(`${store}/loki/api/v1/rules/team`, { method: 'POST', headers: tenant, body });
   assert.equal(answer.status, 202, await answer.text());
   await until(rule.expr, async () => {
@@ -145,7 +145,7 @@ test('the preview does not take late lines for a low count', async () => {
   const minute = Date.now() - (Date.now() % 60e3) - 60e3;
   const lines = Array.from({ length: 800 }, (_, i) => [nano(minute - (799 - i) * 5e3), 'tick']);
   await push({ service_name: 'late' }, lines, tenant);
-  await setRule({ alert: 'Low', expr: 'sum(count_over_time({service_name="late"}[1m])) < 6' }, () => true);
+  await setRule({ alert: 'Low', expr: 'sum(count_over_time({service_name="late"}[1m])) < 6' }, () => true, '1m');
   const late = await newPage();
   await late.clock.setFixedTime(minute + 50e3);
   await open(late, 'rules?tenant=shop');

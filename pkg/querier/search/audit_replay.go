@@ -259,7 +259,7 @@ func (r *replay) run(holdsNow bool) (failure error) {
 func (r *replay) report(fired rules.Firings, holdsNow bool) {
 	start := r.timeOf(r.first)
 	if r.first > r.last {
-		r.out.Summary = "No evaluation could be replayed: its interval is too long, or it has too many series."
+		r.out.Summary = "It has no evaluation in that time, or too many series to replay one."
 		return
 	}
 	if time.Duration(r.rule.Group.Rules[0].For) > r.timeOf(r.last).Sub(start) {

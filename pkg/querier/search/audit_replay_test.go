@@ -233,7 +233,7 @@ func TestReplaySettings(t *testing.T) {
 
 	got = audit(func(g *rules.Group) { g.Interval = rules.Duration(7 * 24 * time.Hour) })
 	require.Empty(t, got.Unchecked)
-	require.Contains(t, got.Summary, "No evaluation")
+	require.Contains(t, got.Summary, "no evaluation")
 
 	got = audit(func(g *rules.Group) { g.Rules[0].For = rules.Duration(25 * time.Hour) })
 	require.Contains(t, got.Summary, "cannot tell")

@@ -69,7 +69,7 @@ function Chart({ rule, series = [], found, start, end, step }: Props) {
       <svg viewBox="0 0 1000 100" preserveAspectRatio="none" role="img" aria-label="Values with the threshold">
         {firings.map(({ from, to }, i) => {
           const [left, right] = [from, to].map((time) => x(Date.parse(time)));
-          return <rect key={i} x={left} width={Math.max(2, right - left)} y="0" height="100" />;
+          return <rect key={i} x={left} width={Math.max(8, right - left)} y="0" height="100" />;
         })}
         <path class="grid" d="M0 0H1000M0 50H1000" />
         {few.map((s, i) => (
