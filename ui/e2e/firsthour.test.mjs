@@ -97,6 +97,7 @@ test('the form offers the worse levels, and its chart has an axis and a legend',
   assert.equal(await button('Use level>=error').count(), 0);
   await form.getByLabel(/^Threshold/).fill('10');
   await legend.getByText('threshold 10').waitFor();
+  await legend.getByText('firing').waitFor();
   assert.deepEqual(await legend.locator('li').allTextContents(), [
     'steady',
     'orders',
