@@ -108,7 +108,7 @@ test('alerts for no lines and for too few say that nobody is notified', async ()
   await inspect('incident-alert');
   assert.match(await saved('CronSlow'), /or vector\(0\)\) < 15.*range lines 3/s);
   await form.getByLabel('Condition').selectOption('none');
-  await form.getByText('It would have fired once, from').waitFor();
+  await form.getByText('It would have fired once for cron, from').waitFor();
   assert.match(await saved('CronSilent', 'Save as new'), /absent_over_time/);
   await button('Close', form).click();
   await go(page, 'rules');
