@@ -56,7 +56,6 @@ func TestSlicesAreOfferedOnlyForLittleThatIsLacking(t *testing.T) {
 		sent := DigestsOf([]logql.Stream{{Chunks: test.held}})
 		e := &selectEncoder{
 			held:        newDecoder(decbuf.AppendString([]byte{formatVersion}, []byte(sent))).digests(),
-			withSlices:  true,
 			interval:    model.Interval{End: math.MaxInt64},
 			lackingRoom: 10 * minuteBytes,
 		}

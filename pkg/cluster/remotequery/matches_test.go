@@ -9,7 +9,6 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
-	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
@@ -40,11 +39,9 @@ func TestFiltersOfAnotherMeaningAreNotApplied(t *testing.T) {
 	for _, prefix := range []string{"", "with tables ", "meaning " + logql.Meaning + "0 "} {
 		require.Empty(t, filterStages(prefix+query), prefix)
 	}
-	_, err := syntax.Parse(filterPrefix + query)
-	require.Error(t, err, "releases up to 0.12.0 apply any filter that they can parse")
 }
 
-// TestMatches gets the matches of a chunk, and the whole chunk from a member of an earlier release.
+// TestMatches gets the matches of a chunk.
 func TestMatches(t *testing.T) {
 	b := chunk.NewBuilder(chunk.Version4)
 	for i, line := range []string{"early error", "error", "fine", "late error"} {
@@ -56,20 +53,15 @@ func TestMatches(t *testing.T) {
 		Interval: model.Interval{Start: 1, End: 3},
 		Stages:   filterStages(filterPrefix + `{a="b"} |= "error"`),
 	}
-	for older, want := range map[bool]int{false: 1, true: 4} {
-		m := startMember(t)
-		stream := logql.Stream{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}
-		Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{stream}}})
-		if older {
-			m.forget(selectMatches, selectReplica, selectSlices)
-		}
-		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
-		t.Cleanup(cancel)
-		streams, err := m.querier().Select(ctx, sel)
-		require.NoError(t, err)
-		c, err := streams[0].Chunks[0].Open(ctx)
-		require.NoError(t, err)
-		require.Equal(t, want, c.Entries())
-		require.Equal(t, uint64(7), c.Sequence)
-	}
+	m := startMember(t)
+	stream := logql.Stream{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}
+	Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{stream}}})
+	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
+	t.Cleanup(cancel)
+	streams, err := m.querier().Select(ctx, sel)
+	require.NoError(t, err)
+	c, err := streams[0].Chunks[0].Open(ctx)
+	require.NoError(t, err)
+	require.Equal(t, 1, c.Entries())
+	require.Equal(t, uint64(7), c.Sequence)
 }

@@ -1,7 +1,6 @@
 package remotequery
 
 import (
-	"context"
 	"log/slog"
 	"net"
 	"testing"
@@ -53,10 +52,3 @@ func startMember(t *testing.T) *member {
 }
 
 func (m *member) querier() *Querier { return New(m.addr, Deps{Pool: m.pool}) }
-
-// forget makes the member answer some calls as a release does that does not know them.
-func (m *member) forget(calls ...string) {
-	for _, call := range calls {
-		m.server.Handle(call, func(context.Context, []byte) ([]byte, error) { return nil, rpc.ErrUnknown })
-	}
-}

@@ -13,10 +13,6 @@ import (
 
 // The calls that query a member's recent logs.
 const (
-	selectName      = "select"
-	selectBlocks    = "select-blocks"
-	selectMatches   = "select-matches"
-	selectReplica   = "select-replica"
 	selectSlices    = "select-slices"
 	openName        = "open"
 	openBlocks      = "open-blocks"
@@ -26,13 +22,8 @@ const (
 	seriesName      = "series"
 )
 
-// selectCalls are the versions of the call select. Each one extends the one before.
-var selectCalls = []string{selectName, selectBlocks, selectMatches, selectReplica, selectSlices}
-
 func init() {
-	for _, call := range selectCalls {
-		rpc.RegisterOperation(call, rpc.Operation{Name: selectName})
-	}
+	rpc.RegisterOperation(selectSlices, rpc.Operation{Name: "select"})
 	rpc.RegisterOperation(openName, rpc.Operation{Name: openName})
 	for _, call := range []string{labelNamesName, labelValuesName, seriesName} {
 		rpc.RegisterOperation(call, rpc.Operation{Name: call, ServerOnly: true})

@@ -9,18 +9,14 @@ import (
 // TestOperations checks the names under which the server and the caller measure each call.
 func TestOperations(t *testing.T) {
 	for call, want := range map[string]struct{ server, caller string }{
-		"select":         {"select", "select"},
-		"select-blocks":  {"select", "select"},
-		"select-matches": {"select", "select"},
-		"select-replica": {"select", "select"},
-		"select-slices":  {"select", "select"},
-		"open-slices":    {"other", "other"},
-		"open":           {"open", "open"},
-		"open-blocks":    {"other", "other"},
-		"label-names":    {"label-names", "other"},
-		"label-values":   {"label-values", "other"},
-		"series":         {"series", "other"},
-		"stream-sizes":   {"other", "other"},
+		"select-slices": {"select", "select"},
+		"open-slices":   {"other", "other"},
+		"open":          {"open", "open"},
+		"open-blocks":   {"other", "other"},
+		"label-names":   {"label-names", "other"},
+		"label-values":  {"label-values", "other"},
+		"series":        {"series", "other"},
+		"stream-sizes":  {"other", "other"},
 	} {
 		m := startMember(t)
 		Serve(m.server, Source{})

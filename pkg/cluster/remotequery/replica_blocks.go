@@ -19,28 +19,24 @@ type identifiedBlock struct {
 // The flags of an identified block.
 const (
 	blockSealed byte = 1 << iota
+	// blockHasSymbolSum is always set. Release 0.15.0 reads the second checksum only then.
 	blockHasSymbolSum
 )
 
-// appendBlockIDs writes the IDs and sizes of a chunk's blocks. Earlier releases cannot read symbolSums.
-func appendBlockIDs(b []byte, index logql.ReplicaIndex, symbolSums bool) []byte {
+// appendBlockIDs writes the IDs and sizes of a chunk's blocks.
+func appendBlockIDs(b []byte, index logql.ReplicaIndex) []byte {
 	n := len(index.Blocks())
 	b = binary.AppendUvarint(b, uint64(n))
 	for i := range n {
 		id := index.ID(i)
-		var flags byte
+		flags := blockHasSymbolSum
 		if id.Sealed {
 			flags |= blockSealed
-		}
-		if symbolSums {
-			flags |= blockHasSymbolSum
 		}
 		b = binary.AppendVarint(b, id.MinTime)
 		b = binary.AppendUvarint(b, uint64(id.MaxTime-id.MinTime))
 		b = binary.LittleEndian.AppendUint32(append(b, flags), id.Sum)
-		if symbolSums {
-			b = binary.LittleEndian.AppendUint32(b, id.SymbolSum)
-		}
+		b = binary.LittleEndian.AppendUint32(b, id.SymbolSum)
 		for _, v := range []int{id.Entries, id.Length, id.Symbols, id.Texts, index.Size(i)} {
 			b = binary.AppendUvarint(b, uint64(v))
 		}
@@ -50,17 +46,13 @@ func appendBlockIDs(b []byte, index logql.ReplicaIndex, symbolSums bool) []byte 
 
 // blockIDs is the inverse of appendBlockIDs.
 func (d *decoder) blockIDs() []identifiedBlock {
-	const least = 1 + 1 + 1 + 4 + 5 // bytes of a block
+	const least = 1 + 1 + 1 + 4 + 4 + 5 // bytes of a block
 	blocks := make([]identifiedBlock, d.Count(least))
 	for i := range blocks {
 		b := &blocks[i]
 		b.id.MinTime = d.Varint()
 		b.id.MaxTime = b.id.MinTime + int64(d.Uvarint())
-		flags := d.Byte()
-		b.id.Sealed, b.id.Sum = flags&blockSealed != 0, d.Le32()
-		if flags&blockHasSymbolSum != 0 {
-			b.id.SymbolSum = d.Le32()
-		}
+		b.id.Sealed, b.id.Sum, b.id.SymbolSum = d.Byte()&blockSealed != 0, d.Le32(), d.Le32()
 		for _, v := range []*int{&b.id.Entries, &b.id.Length, &b.id.Symbols, &b.id.Texts, &b.size} {
 			*v = d.int()
 		}

@@ -47,8 +47,7 @@ func (p *replicaChunk) Read(_ context.Context, blocks []int, _ logql.ReadOptions
 	return c, nil
 }
 
-// TestReplicaBlocks reads some blocks of a member's chunk, and the whole chunk from a member of an older version, which does
-// not list its blocks.
+// TestReplicaBlocks reads some blocks of a member's chunk.
 func TestReplicaBlocks(t *testing.T) {
 	b := chunk.NewBuilder(chunk.Version4)
 	for i := range 40 {
@@ -60,39 +59,27 @@ func TestReplicaBlocks(t *testing.T) {
 			b.Replace(index, sealed)
 		}
 	}
-	for _, known := range []int{len(selectCalls), len(selectCalls) - 1, 1} {
-		m, older := startMember(t), known == 1
-		held := &replicaChunk{content: b.Chunk()}
-		Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}}}})
-		m.forget(selectCalls[known:]...)
-		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
-		defer cancel()
-		streams, err := m.querier().Select(ctx, testSelection())
-		require.NoError(t, err)
-		index, err := streams[0].Chunks[0].Replica().ReplicaIndex(ctx)
-		require.NoError(t, err)
-		require.Len(t, index.Blocks(), 4)
-		for i := range index.Blocks() {
-			want := held.ID(i)
-			got := index.ID(i)
-			if older { // symbols are sent once for all blocks
-				want.Symbols, want.Texts, want.SymbolSum = got.Symbols, got.Texts, got.SymbolSum
-			}
-			require.Equal(t, want, got)
-			require.Equal(t, held.Size(i), index.Size(i))
-			require.Equal(t, int64(10*i), index.Blocks()[i].MinTime)
-		}
-		c, err := index.Read(ctx, []int{1, 3}, logql.ReadOptions{})
-		require.NoError(t, err)
-		require.Len(t, c.Blocks, 2)
-		require.Equal(t, int64(10), c.Blocks[0].MinTime)
-		require.Equal(t, int64(30), c.Blocks[1].MinTime)
-		if older {
-			require.Empty(t, held.asked)
-			continue
-		}
-		require.Equal(t, [][]int{{1, 3}}, held.asked)
-		_, err = index.Read(ctx, []int{4}, logql.ReadOptions{})
-		require.ErrorContains(t, err, "there is no block 4")
+	m := startMember(t)
+	held := &replicaChunk{content: b.Chunk()}
+	Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}}}})
+	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
+	defer cancel()
+	streams, err := m.querier().Select(ctx, testSelection())
+	require.NoError(t, err)
+	index, err := streams[0].Chunks[0].Replica().ReplicaIndex(ctx)
+	require.NoError(t, err)
+	require.Len(t, index.Blocks(), 4)
+	for i := range index.Blocks() {
+		require.Equal(t, held.ID(i), index.ID(i))
+		require.Equal(t, held.Size(i), index.Size(i))
+		require.Equal(t, int64(10*i), index.Blocks()[i].MinTime)
 	}
+	c, err := index.Read(ctx, []int{1, 3}, logql.ReadOptions{})
+	require.NoError(t, err)
+	require.Len(t, c.Blocks, 2)
+	require.Equal(t, int64(10), c.Blocks[0].MinTime)
+	require.Equal(t, int64(30), c.Blocks[1].MinTime)
+	require.Equal(t, [][]int{{1, 3}}, held.asked)
+	_, err = index.Read(ctx, []int{4}, logql.ReadOptions{})
+	require.ErrorContains(t, err, "there is no block 4")
 }

@@ -30,15 +30,10 @@ type selectEncoder struct {
 	send func([]byte) error
 	// held are the chunks that the caller has itself.
 	held digestSet
-	// identify is set if the caller requests the block IDs of large chunks.
-	identify bool
-	// symbolSums is set if the caller can read IDs that cover the texts of metadata.
-	symbolSums bool
 	// finder returns nil if the caller has sent no filters. Replicas that agree never compile them.
 	finder func() *matchFinder
-	// withSlices is set if the caller gets the slices of each chunk that overlap the interval.
-	withSlices bool
-	interval   model.Interval
+	// interval selects the slices that the caller gets of each chunk.
+	interval model.Interval
 
 	b      []byte
 	chunks []byte // of the current stream
@@ -108,7 +103,7 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 func (e *selectEncoder) blocks(p logql.LazyChunk) error {
 	if sizes := p.Sizes(logql.MemorySize); !sizes.Known() || sizes.Bytes > inlineBytes || e.inline > inlineTotal {
 		held := heldChunk{chunk: p}
-		if r := p.Replica(); r != nil && e.identify {
+		if r := p.Replica(); r != nil {
 			held.index, _ = r.ReplicaIndex(e.ctx) // opening the chunk returns the error again
 		}
 		e.hold(held)
@@ -130,7 +125,7 @@ func (e *selectEncoder) hold(held heldChunk) {
 	e.head(kind, held.chunk)
 	e.chunks = binary.AppendUvarint(e.chunks, uint64(len(e.later)))
 	if held.index != nil {
-		e.chunks = appendBlockIDs(e.chunks, held.index, e.symbolSums)
+		e.chunks = appendBlockIDs(e.chunks, held.index)
 	}
 	e.later = append(e.later, held)
 }
@@ -138,7 +133,7 @@ func (e *selectEncoder) hold(held heldChunk) {
 // slicesOf returns the slices of a chunk in the interval. The group is 0 if they are unknown.
 func (e *selectEncoder) slicesOf(p logql.LazyChunk) (group uint64, sliced digest.Slices) {
 	replica := p.Replica()
-	if replica == nil || !e.withSlices {
+	if replica == nil {
 		return 0, nil
 	}
 	selected := replica.Digest()
@@ -150,9 +145,7 @@ func (e *selectEncoder) slicesOf(p logql.LazyChunk) (group uint64, sliced digest
 }
 
 func (e *selectEncoder) slices(group uint64, sliced digest.Slices) {
-	if e.withSlices {
-		e.chunks = appendSlices(binary.LittleEndian.AppendUint64(e.chunks, group), sliced)
-	}
+	e.chunks = appendSlices(binary.LittleEndian.AppendUint64(e.chunks, group), sliced)
 }
 
 func (e *selectEncoder) head(kind byte, p logql.LazyChunk) {

@@ -40,11 +40,7 @@ func Serve(s *rpc.Server, src Source) {
 	if h.enter == nil {
 		h.enter = func(ctx context.Context) context.Context { return ctx }
 	}
-	for _, name := range selectCalls {
-		s.HandleStream(name, func(ctx context.Context, req []byte, send func([]byte) error) error {
-			return h.serveSelect(ctx, name, req, send)
-		})
-	}
+	s.HandleStream(selectSlices, h.serveSelect)
 	s.Handle(openName, h.open.serveChunk)
 	s.Handle(openBlocks, h.open.serveBlocks)
 	s.Handle(openSlices, h.open.serveSlices)
@@ -54,21 +50,11 @@ func Serve(s *rpc.Server, src Source) {
 	handleStreamSizes(s, src.Logs)
 }
 
-// serveSelect answers the version of the call select that has the name.
-func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, send func([]byte) error) error {
+func (h *handlers) serveSelect(ctx context.Context, req []byte, send func([]byte) error) error {
 	d := newDecoder(req)
-	sel := d.selection()
-	var filters string
-	if name != selectName && name != selectBlocks {
-		filters, sel.Share = d.Text(), ReadShare(&d.Buf)
-	}
-	var held digestSet
-	switch name {
-	case selectReplica:
-		d.Section() // These digests are of another kind. The caller compares the IDs of the blocks instead.
-	case selectSlices:
-		held = d.digests()
-	}
+	sel, filters := d.selection(), d.Text()
+	sel.Share = ReadShare(&d.Buf)
+	held := d.digests()
 	if err := d.end(); err != nil {
 		return err
 	}
@@ -78,9 +64,6 @@ func (h *handlers) serveSelect(ctx context.Context, name string, req []byte, sen
 		held:        held,
 		ctx:         h.enter(ctx),
 		send:        send,
-		identify:    name != selectName,
-		symbolSums:  name == selectReplica || name == selectSlices,
-		withSlices:  name == selectSlices,
 		interval:    sel.Interval,
 		finder:      sync.OnceValue(newFinder),
 	})
