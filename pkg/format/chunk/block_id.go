@@ -16,13 +16,9 @@ type BlockID struct {
 	Sum    uint32
 	// Symbols is the number of strings to which metadata may refer, and Texts their length.
 	Symbols, Texts int
-	// SymbolSum is the checksum of these strings. It is 0 if there are none, or if it is unknown.
+	// SymbolSum is the checksum of these strings. It is 0 if there are none.
 	SymbolSum uint32
 }
-
-// CoversMetadata reports whether the ID tells blocks apart that differ only in the texts of their metadata. The IDs
-// that members of earlier releases send may not, and say nothing about a block then.
-func (id BlockID) CoversMetadata() bool { return id.Symbols == 0 || id.SymbolSum != 0 }
 
 // ID returns the block's ID. It computes the checksum of a block that is not sealed.
 func (b *Block) ID() BlockID {

@@ -107,8 +107,7 @@ func (c *logCache) unflushedKey(item *logItem) (key blockcache.Key, ok bool) {
 	if !b.Compressed() || b.Symbols != nil && b.Symbols.Len() > maxKeyedSymbols {
 		return key, false
 	}
-	key = blockcache.Key{Query: c.query(), Stream: item.stream.labels, Unflushed: b.ID()}
-	return key, key.Unflushed.CoversMetadata()
+	return blockcache.Key{Query: c.query(), Stream: item.stream.labels, Unflushed: b.ID()}, true
 }
 
 // boundsOf returns the blocks of a chunk by its block index, or else by the opened chunk.

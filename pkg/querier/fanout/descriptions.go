@@ -62,7 +62,7 @@ type streamDescriptions struct {
 }
 
 func (s streamDescriptions) key(id chunk.BlockID) (_ blockKey, ok bool) {
-	if s.all == nil || s.tenant == "" || !id.CoversMetadata() || descriptionsSwitch.Off() {
+	if s.all == nil || s.tenant == "" || descriptionsSwitch.Off() {
 		return blockKey{}, false
 	}
 	return blockKey{tenant: s.tenant, stream: string(s.stream.Bytes(nil)), id: id}, true

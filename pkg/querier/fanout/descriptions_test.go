@@ -1,7 +1,6 @@
 package fanout
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 
@@ -28,25 +27,10 @@ func chunkOfAccount(t *testing.T, account string, sealed bool) *memoryChunk {
 	return &memoryChunk{chunk: b.Chunk(), blocks: []skipindex.Block{{MinTime: 1, MaxTime: 1, Entries: 1}}}
 }
 
-// earlierChunk is the chunk of a member whose release sends no checksum of the texts of metadata.
-type earlierChunk struct{ *memoryChunk }
-
-func (p earlierChunk) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) { return p, nil }
-
-func (p earlierChunk) Replica() logql.ReplicaChunk { return p }
-
-func (earlierChunk) Digest() logql.Digest { return logql.Digest{} }
-
-func (p earlierChunk) ID(i int) chunk.BlockID {
-	id := p.memoryChunk.ID(i)
-	id.SymbolSum = 0
-	return id
-}
-
 func TestBlocksThatDifferOnlyInMetadataAreBothRead(t *testing.T) {
 	for _, sealed := range []bool{false, true} {
 		a, b := chunkOfAccount(t, "acct-0", sealed), chunkOfAccount(t, "acct-2", sealed)
-		for _, members := range [][][]logql.LazyChunk{{{a}, {b}}, {nil, {earlierChunk{a}}, {earlierChunk{b}}}} {
+		for _, members := range [][][]logql.LazyChunk{{{a}, {b}}, {nil, {unslicedChunk{a}}, {unslicedChunk{b}}}} {
 			require.Len(t, linesOf(t, selectOf(t, membersOf(members, nil), &logql.FetchStats{})), 2)
 		}
 	}
@@ -60,7 +44,6 @@ func TestADescriptionBelongsToOneBlockOfOneStream(t *testing.T) {
 		shop, mail := labels.FromStrings("app", "shop"), labels.FromStrings("app", "mail")
 		own, block := streamDescriptions{all, "a", shop}, chunkOfAccount(t, "acct-0", true)
 		own.later(block.ID(0), &block.chunk.Blocks[0])
-		own.later(earlierChunk{block}.ID(0), &block.chunk.Blocks[0])
 		synctest.Wait()
 
 		has := func(s streamDescriptions, id chunk.BlockID) bool {
@@ -71,6 +54,5 @@ func TestADescriptionBelongsToOneBlockOfOneStream(t *testing.T) {
 		require.False(t, has(streamDescriptions{all, "b", shop}, block.ID(0)), "another tenant")
 		require.False(t, has(streamDescriptions{all, "a", mail}, block.ID(0)), "another stream")
 		require.False(t, has(own, chunkOfAccount(t, "acct-2", true).ID(0)), "other metadata")
-		require.False(t, has(own, earlierChunk{block}.ID(0)), "unknown metadata")
 	})
 }

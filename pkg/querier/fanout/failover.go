@@ -8,7 +8,6 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/digest"
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql"
 	"logstore/pkg/model"
 )
 
@@ -25,7 +24,7 @@ func (p *peerChunk) otherCopies(ctx context.Context, first, last int64, failure 
 		if from, through := other.Bounds(); other.member == p.member || from > last || through < first {
 			continue
 		}
-		c, err := other.fetch(ctx, func(x logql.ReplicaIndex) []int { return logql.OverlappingBlocks(x, wanted) })
+		c, err := other.fetch(ctx, wanted)
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:

@@ -30,8 +30,6 @@ type peerChunk struct {
 	// replicas are the chunks of the same group on all peers, and sameKey the chunks that this one hides by its key.
 	replicas []*peerChunk
 	sameKey  []*peerChunk
-	// earlier are the copies before a chunk that has no slices (earlier_releases.go).
-	earlier []logql.ReplicaChunk
 	// stored is the chunk in the bucket, if it is there.
 	stored logql.LazyChunk
 
@@ -107,25 +105,20 @@ func (*peerChunk) CachedBlockIndex(*mapped.Pins, skipindex.Parts) logql.BlockInd
 
 // Open implements logql.LazyChunk.
 func (p *peerChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
-	c, err := p.fetch(ctx, func(index logql.ReplicaIndex) []int { return p.wantedBlocks(ctx, index) })
+	c, err := p.fetch(ctx, p.wanted)
 	if err != nil {
 		return p.openElsewhere(ctx, err)
 	}
 	return c, nil
 }
 
-// wantedBlocks returns the numbers of the blocks that the query reads from no other copy.
-func (p *peerChunk) wantedBlocks(ctx context.Context, index logql.ReplicaIndex) []int {
-	return p.withoutEarlierBlocks(ctx, index, logql.OverlappingBlocks(index, p.wanted))
-}
-
-// fetch returns the blocks that a function chooses. It does not fail over.
-func (p *peerChunk) fetch(ctx context.Context, choose func(logql.ReplicaIndex) []int) (*chunk.Chunk, error) {
+// fetch returns the blocks that overlap some slices. It does not fail over.
+func (p *peerChunk) fetch(ctx context.Context, wanted digest.Slices) (*chunk.Chunk, error) {
 	index, err := p.remoteIndex(ctx)
 	if err != nil {
 		return nil, err
 	}
-	numbers := choose(index)
+	numbers := logql.OverlappingBlocks(index, wanted)
 	if len(numbers) == 0 {
 		return &chunk.Chunk{Sequence: chunk.LastSequence}, nil
 	}
@@ -164,7 +157,7 @@ func (p *peerChunk) BlockIndex(ctx context.Context, _ *mapped.Pins, _ skipindex.
 	if err != nil {
 		return nil, ctx.Err()
 	}
-	x := &peerIndex{chunk: p, all: index, numbers: p.wantedBlocks(ctx, index)}
+	x := &peerIndex{chunk: p, all: index, numbers: logql.OverlappingBlocks(index, p.wanted)}
 	for _, number := range x.numbers {
 		b := index.Blocks()[number]
 		if id := index.ID(number); id.Sealed {

@@ -104,10 +104,9 @@ func (c *comparison) reduce(ctx context.Context, streams []logql.Stream) ([]logq
 }
 
 func (c *comparison) compareStream(chunks []logql.LazyChunk) {
-	linkUnsliced(chunks)
 	var peers []*peerChunk
 	for _, lazy := range chunks {
-		if p, ok := lazy.(*peerChunk); ok && p.group() != 0 {
+		if p, ok := lazy.(*peerChunk); ok && (p.group() != 0 || p.Key() == "") { // Chunks with keys are joined by these.
 			peers = append(peers, p)
 		}
 	}
@@ -115,7 +114,12 @@ func (c *comparison) compareStream(chunks []logql.LazyChunk) {
 	slices.SortStableFunc(peers, func(a, b *peerChunk) int { return cmp.Compare(a.group(), b.group()) })
 	for len(peers) > 0 {
 		n := countEqual(peers, (*peerChunk).group)
-		c.compareGroup(chunks, peers[:n])
+		for _, p := range peers[:n] {
+			p.replicas = peers[:n]
+		}
+		if peers[0].group() != 0 { // Group 0 has the chunks whose slices are unknown. They are read whole.
+			c.compareGroup(chunks, peers[:n])
+		}
 		peers = peers[n:]
 	}
 }
@@ -150,7 +154,7 @@ func (c *comparison) compareGroup(all []logql.LazyChunk, peers []*peerChunk) {
 		}
 		for i, p := range rest[:n] {
 			equalSlices.Taken(len(copies[i]) - len(wanted[i]))
-			p.wanted, p.replicas = wanted[i], peers
+			p.wanted = wanted[i]
 			if _, bytes := p.wanted.Total(); bytes <= maxDiffering && c.room > 0 && remotequery.OffersSlices(p.remote) {
 				c.lookUp(g, p)
 			}
