@@ -20,11 +20,6 @@ for old; do
 		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
 			go test -v -count=1 -vet=off -timeout 30m -run 'TestCopiesAcrossRollback$' ./integration/upgrade
 	fi
-	# The last release without unwrap __timestamp__ must run no part of such a query.
-	if [[ $old == 9722fda6 ]]; then
-		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
-			go test -v -count=1 -vet=off -run 'TestTimestampsBesideOldMembers$' ./integration/upgrade
-	fi
 	# The last release that cannot prove the cluster secret must stay in the ring.
 	if [[ $old == cfb82018 ]]; then
 		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \

@@ -8,21 +8,12 @@ import (
 	"logstore/pkg/shipper"
 )
 
-// callIndexChanged announces uploaded index files. Members of earlier releases send and read no question, which stands
-// for any change.
+// callIndexChanged announces uploaded index files.
 var callIndexChanged = cluster.Call[shipper.Change, cluster.None]{
-	Name: "index-changed",
-	Question: cluster.Codec[shipper.Change]{
-		Encode: cluster.JSON[shipper.Change]().Encode,
-		Decode: func(b []byte) (shipper.Change, error) {
-			if len(b) == 0 {
-				return shipper.Change{}, nil
-			}
-			return cluster.JSON[shipper.Change]().Decode(b)
-		},
-	},
-	Answer:  cluster.Nothing,
-	Timeout: 2 * time.Second,
+	Name:     "index-changed",
+	Question: cluster.JSON[shipper.Change](),
+	Answer:   cluster.Nothing,
+	Timeout:  2 * time.Second,
 }
 
 // notifyIndexChanged tells the other members of the index files that this one has uploaded. A member that misses the

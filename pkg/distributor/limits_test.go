@@ -335,8 +335,8 @@ func TestIngesterRefusals(t *testing.T) {
 	m.refuse = func(string, []writeapi.Stream) error {
 		return &writeapi.RejectedError{Rejections: []writeapi.Rejection{
 			{Stream: 0, Kind: writeapi.StreamLimit, Labels: `{a="c"}`, Entries: 2, Bytes: 2, Total: 2},
-			{Stream: 1, Kind: writeapi.TooFarBehind, Labels: `{a="d"}`, Entries: 1, Bytes: 1, Total: 2,
-				First: []writeapi.RejectedEntry{{Timestamp: 1768870500_000000000, Oldest: 1768870600_000000000}}},
+			{Stream: 1, Kind: writeapi.OutOfOrder, Labels: `{a="d"}`, Entries: 1, Bytes: 1, Total: 2,
+				First: []writeapi.RejectedEntry{{Timestamp: 1768870500_000000000}}},
 			{Stream: 2, Kind: writeapi.StreamLimit, Labels: `{a="e"}`, Entries: 1, Bytes: 1, Total: 1},
 		}}
 	}
@@ -347,9 +347,9 @@ func TestIngesterRefusals(t *testing.T) {
 	require.Equal(t, defaultRetryAfter, refused.RetryAfter)
 	require.Equal(t, `1 errors like: max entry size '3' bytes exceeded for stream '{a="c"}' while adding an entry with length '4' bytes; `+
 		`2 errors like: maximum active stream limit exceeded when trying to create stream {a="c"}, reduce the number of active streams (reduce labels or reduce label values), or contact your Loki administrator to see if the limit can be increased, user: 'u'; `+
-		`1 errors like: entry with timestamp 2026-01-20 00:55:00 +0000 UTC ignored, reason: 'entry too far behind, entry timestamp is: 2026-01-20T00:55:00Z, oldest acceptable timestamp is: 2026-01-20T00:56:40Z',`+"\n"+`user 'u', total ignored: 1 out of 2 for stream: {a="d"}`, refused.Text)
+		`1 errors like: entry with timestamp 2026-01-20 00:55:00 +0000 UTC ignored, reason: 'entry out of order',`+"\n"+`user 'u', total ignored: 1 out of 2 for stream: {a="d"}`, refused.Text)
 	require.Equal(t, 3.0, testutil.ToFloat64(d.metrics.discarded.WithLabelValues("stream_limit", "u")))
-	require.Equal(t, 1.0, testutil.ToFloat64(d.metrics.discarded.WithLabelValues("too_far_behind", "u")))
+	require.Equal(t, 1.0, testutil.ToFloat64(d.metrics.discarded.WithLabelValues("out_of_order", "u")))
 }
 
 func TestStreamRateText(t *testing.T) {

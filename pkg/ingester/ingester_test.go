@@ -76,8 +76,8 @@ func TestRefusals(t *testing.T) {
 	})
 	require.ErrorAs(t, err, &refused)
 	require.Equal(t, []writeapi.Rejection{{Stream: 0, Kind: writeapi.OutOfOrder, Labels: `{app="a"}`, Entries: 3, Bytes: 25, Total: 5,
-		First: []writeapi.RejectedEntry{{Timestamp: now - 1, Oldest: now, Bytes: 5}, {Timestamp: now - int64(50*time.Hour), Oldest: now, Bytes: 10},
-			{Timestamp: now, Oldest: now + 1, Bytes: 10}}}}, refused.Rejections)
+		First: []writeapi.RejectedEntry{{Timestamp: now - 1, Bytes: 5}, {Timestamp: now - int64(50*time.Hour), Bytes: 10},
+			{Timestamp: now, Bytes: 10}}}}, refused.Rejections)
 	require.Len(t, inMemory(t, n.Ingester, "ordered"), 4)
 }
 

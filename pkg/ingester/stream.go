@@ -142,7 +142,7 @@ func (s *stream) encodeOrderedLocked(enc *batchEncoder, in *writeapi.Stream, ind
 	for i := range in.Entries {
 		e := &in.Entries[i]
 		if e.Timestamp < newest {
-			refused = reject(refused, writeapi.OutOfOrder, in, index, e, newest, named)
+			refused = reject(refused, writeapi.OutOfOrder, in, index, e, named)
 			continue
 		}
 		newest = e.Timestamp
@@ -177,14 +177,14 @@ func entriesWithin(entries []wire.PushEntry, window int64) bool {
 
 func byTime(a, b wire.PushEntry) int { return cmp.Compare(a.Timestamp, b.Timestamp) }
 
-func reject(r *writeapi.Rejection, kind writeapi.RejectionKind, in *writeapi.Stream, index int, e *wire.PushEntry, oldest int64, named int) *writeapi.Rejection {
+func reject(r *writeapi.Rejection, kind writeapi.RejectionKind, in *writeapi.Stream, index int, e *wire.PushEntry, named int) *writeapi.Rejection {
 	if r == nil {
 		r = &writeapi.Rejection{Stream: index, Kind: kind, Labels: in.Text, Total: len(in.Entries)}
 	}
 	r.Entries++
 	r.Bytes += e.Size()
 	if len(r.First) < named {
-		r.First = append(r.First, writeapi.RejectedEntry{Timestamp: e.Timestamp, Oldest: oldest, Bytes: e.Size()})
+		r.First = append(r.First, writeapi.RejectedEntry{Timestamp: e.Timestamp, Bytes: e.Size()})
 	}
 	return r
 }
@@ -201,7 +201,7 @@ func (s *stream) checkRateLocked(in *writeapi.Stream, index int, lim *limits.Lim
 	s.keepUntil = max(s.keepUntil, now+int64(keepLimited))
 	var r *writeapi.Rejection
 	for i := range in.Entries {
-		r = reject(r, writeapi.StreamRate, in, index, &in.Entries[i], 0, named)
+		r = reject(r, writeapi.StreamRate, in, index, &in.Entries[i], named)
 	}
 	if r != nil {
 		r.Limit = lim.PerStreamRateLimit

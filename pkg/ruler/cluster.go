@@ -2,7 +2,6 @@ package ruler
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -24,7 +23,7 @@ var (
 	callChanged = cluster.Call[cluster.None, cluster.None]{Name: "ruler.changed", Question: cluster.Nothing, Answer: cluster.Nothing, Timeout: 5 * time.Second}
 )
 
-// callSynced is callKnown for the rules that a member has read last. Earlier releases do not know it.
+// callSynced is callKnown for the rules that a member has read last.
 var callSynced = cluster.Call[cluster.None, map[string]string]{
 	Name: "ruler.synced", Question: cluster.Nothing, Answer: callKnown.Answer, Timeout: callKnown.Timeout,
 }
@@ -101,13 +100,7 @@ func (m *Cluster) askKnown(ctx context.Context) []cluster.Answer[map[string]stri
 }
 
 func (m *Cluster) askSynced(ctx context.Context) []cluster.Answer[map[string]string] {
-	answers := callSynced.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{})
-	for i := range answers {
-		if errors.Is(answers[i].Err, rpc.ErrUnknown) {
-			return m.askKnown(ctx)
-		}
-	}
-	return answers
+	return callSynced.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{})
 }
 
 // Run waits until the store is ready, and then evaluates rules until ctx ends. It watches the ring for new owners.
@@ -176,20 +169,12 @@ func (m *Cluster) AllStatus(ctx context.Context) ([]rules.GroupStatus, []string,
 // the context.
 func (m *Cluster) gatherStatus(ctx context.Context, id string) (groups []rules.GroupStatus, unanswered []string) {
 	groups = m.Status(id)
-	// A member of 0.11.0 may evaluate these groups too, but finds no timestamps. Its evaluation must not hide ours.
-	ours := map[[2]string]bool{}
-	for _, g := range groups {
-		if slices.ContainsFunc(g.Rules, func(r rules.RuleStatus) bool { return unwrapsTimestamp(r.Query) }) {
-			ours[[2]string{g.File, g.Name}] = true
-		}
-	}
-	isOurs := func(g rules.GroupStatus) bool { return ours[[2]string{g.File, g.Name}] }
 	for _, other := range callStatus.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{}) {
 		if other.Err != nil {
 			unanswered = append(unanswered, fmt.Sprintf("member %s: %v", other.Member.ID, other.Err))
 			continue
 		}
-		groups = append(groups, slices.DeleteFunc(other.Value, isOurs)...)
+		groups = append(groups, other.Value...)
 	}
 	return MergeStatus(groups), unanswered
 }

@@ -62,9 +62,8 @@ func (l *loaded) fingerprints() (map[string]string, error) {
 	return out, nil
 }
 
-// unwrapsTimestamp reports whether release 0.11.0 may accept a rule, and yet take its timestamps for a missing label.
-// Such a rule gets another hash than in that release. So the members warn that their rules differ, and this one does
-// not leave the group to an owner that would miss its alerts.
+// unwrapsTimestamp reports whether a rule gets a suffix in the hash. Release 0.15.0 adds that suffix, and the members
+// of both releases must get the same hash.
 func unwrapsTimestamp(query string) bool {
 	if !strings.Contains(query, syntax.TimestampLabel) {
 		return false

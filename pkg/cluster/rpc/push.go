@@ -172,7 +172,7 @@ func appendRejections(b []byte, refused *writeapi.RejectedError) []byte {
 		}
 		for _, e := range r.First {
 			b = binary.AppendVarint(b, e.Timestamp)
-			b = binary.AppendVarint(b, e.Oldest)
+			b = binary.AppendVarint(b, 0) // unused
 			b = binary.AppendUvarint(b, uint64(e.Bytes))
 		}
 	}
@@ -190,7 +190,8 @@ func readRejections(b []byte) (*writeapi.RejectedError, error) {
 			d.Fail("the response lists too many entries")
 		}
 		for ; n > 0 && !d.Failed(); n-- {
-			r.First = append(r.First, writeapi.RejectedEntry{Timestamp: d.Varint(), Oldest: d.Varint(), Bytes: d.int()})
+			timestamp, _ := d.Varint(), d.Varint()
+			r.First = append(r.First, writeapi.RejectedEntry{Timestamp: timestamp, Bytes: d.int()})
 		}
 		out.Rejections = append(out.Rejections, r)
 	}

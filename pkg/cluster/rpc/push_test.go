@@ -64,8 +64,8 @@ func TestPush(t *testing.T) {
 		}
 		require.Len(t, streams[2].Batches, 3)
 		return &writeapi.RejectedError{Rejections: []writeapi.Rejection{{
-			Stream: 2, Kind: writeapi.TooFarBehind, Entries: 2, Bytes: 11, Total: 4, Limit: 7,
-			First: []writeapi.RejectedEntry{{Timestamp: 1, Oldest: 5}, {Timestamp: -2, Oldest: 5, Bytes: 3}},
+			Stream: 2, Kind: writeapi.StreamRate, Entries: 2, Bytes: 11, Total: 4, Limit: 7,
+			First: []writeapi.RejectedEntry{{Timestamp: 1}, {Timestamp: -2, Bytes: 3}},
 		}}}
 	})
 	p := startPool(t, testConfig(), nil)
@@ -73,8 +73,8 @@ func TestPush(t *testing.T) {
 	var refused *writeapi.RejectedError
 	require.ErrorAs(t, err, &refused)
 	require.Equal(t, []writeapi.Rejection{{
-		Stream: 2, Kind: writeapi.TooFarBehind, Entries: 2, Bytes: 11, Total: 4, Limit: 7,
-		First: []writeapi.RejectedEntry{{Timestamp: 1, Oldest: 5}, {Timestamp: -2, Oldest: 5, Bytes: 3}},
+		Stream: 2, Kind: writeapi.StreamRate, Entries: 2, Bytes: 11, Total: 4, Limit: 7,
+		First: []writeapi.RejectedEntry{{Timestamp: 1}, {Timestamp: -2, Bytes: 3}},
 	}}, refused.Rejections)
 	require.ErrorContains(t, push(p, m.addr, "other", EncodePush(want)), "wrong tenant")
 	require.ErrorIs(t, push(p, m.addr, "", EncodePush(want)), tenant.ErrNoOrgID)

@@ -43,7 +43,6 @@ var explanations = map[string][2]string{
 	"greater_than_max_sample_age": {"Timestamp too old", LimitsPrefix + "reject_old_samples_max_age"},
 	"too_far_in_future":           {"Timestamp in the future", LimitsPrefix + "creation_grace_period"},
 	"out_of_order":                {"Line out of order", LimitsPrefix + "unordered_writes"},
-	"too_far_behind":              {"Line too far behind its stream", "ingester.max_chunk_age"},
 	"no_schema":                   {"Timestamp before the first schema period", "schema_config.configs"},
 
 	"max_label_names_per_series": {"Too many labels", LimitsPrefix + "max_label_names_per_series"},

@@ -28,13 +28,10 @@ const (
 // RejectionKind is the reason why an ingester rejected entries.
 type RejectionKind uint8
 
-// The kinds of rejections.
+// The kinds of rejections. Members exchange their numbers, of which 1 is no longer used.
 const (
-	// TooFarBehind entries are older than the stream's newest by more than an hour. Only members of older versions
-	// reject them, during a rolling update.
-	TooFarBehind RejectionKind = iota + 1
 	// OutOfOrder entries are older than the stream's newest while unordered writes are off.
-	OutOfOrder
+	OutOfOrder RejectionKind = iota + 2
 	// StreamLimit rejects a new stream above the tenant's limit of active streams.
 	StreamLimit
 	// StreamRate rejects all entries of a push that exceeds the stream's rate limit.
@@ -46,8 +43,6 @@ const (
 // Reason is the value of the label reason in the metrics of discarded entries.
 func (k RejectionKind) Reason() string {
 	switch k {
-	case TooFarBehind:
-		return "too_far_behind"
 	case OutOfOrder:
 		return "out_of_order"
 	case StreamLimit:
@@ -67,8 +62,6 @@ const MaxRejectedEntries = 1000
 // RejectedEntry is an entry that an ingester did not accept.
 type RejectedEntry struct {
 	Timestamp int64
-	// Oldest is the oldest acceptable timestamp (TooFarBehind).
-	Oldest int64
 	// Bytes is the entry's size (StreamRate).
 	Bytes int
 }
@@ -119,9 +112,6 @@ func (r *Rejection) Text(tenant string) string {
 
 func (r *Rejection) reason(e RejectedEntry) string {
 	switch r.Kind {
-	case TooFarBehind:
-		return fmt.Sprintf("entry too far behind, entry timestamp is: %s, oldest acceptable timestamp is: %s",
-			time.Unix(0, e.Timestamp).UTC().Format(time.RFC3339), time.Unix(0, e.Oldest).UTC().Format(time.RFC3339))
 	case OutOfOrder:
 		return "entry out of order"
 	case StreamRate:

@@ -23,3 +23,8 @@ func TestRefusalNamesEntries(t *testing.T) {
 	noSchema := Rejection{Kind: NoSchema, Labels: `{a="b"}`, Entries: 1, Total: 1, First: []RejectedEntry{{Timestamp: 1768867200}}}
 	require.Contains(t, noSchema.Text("u"), "no schema config found for time 1768'")
 }
+
+// Members exchange the numbers of the kinds.
+func TestFormatOfRejectionKinds(t *testing.T) {
+	require.Equal(t, []RejectionKind{2, 3, 4, 5}, []RejectionKind{OutOfOrder, StreamLimit, StreamRate, NoSchema})
+}
