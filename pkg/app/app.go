@@ -229,7 +229,6 @@ func (a *App) newIngester() error {
 		FS:          a.env.WALFiles,
 		Registry:    a.registry, Log: a.logger.With("component", "ingester"),
 	}
-	deps.BarEarlierReleases = a.barEarlierReleases
 	if a.set.Store.SkipIndexes.Enabled {
 		deps.SkipIndexes = a.store.SkipIndexes()
 	}

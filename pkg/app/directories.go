@@ -118,8 +118,7 @@ func (a *App) lockWAL() error {
 	if dir == "" {
 		return nil
 	}
-	path, _ := walLockPath(dir)
-	held, _, err := fileutil.Flock(path)
+	held, _, err := fileutil.Flock(walLockPath(dir))
 	switch {
 	case err == nil:
 		a.unlock = held.Release

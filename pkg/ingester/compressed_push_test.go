@@ -2,10 +2,8 @@ package ingester
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -27,32 +25,16 @@ func attributedPush() (s writeapi.Stream, size int) {
 	return s, size
 }
 
-// startBarring starts an ingester that notes in barred whether earlier releases are barred.
-func startBarring(t *testing.T, dir string, barred *atomic.Bool) *node {
-	t.Helper()
-	n := build(t, testConfig(dir), newMemStore(), nil)
-	n.logs.bar.set = func(now bool) error {
-		barred.Store(now)
-		return nil
-	}
-	n.run()
-	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
-	return n
-}
-
-func TestCompressedPushesAreReplayedAndBarEarlierReleases(t *testing.T) {
-	var barred atomic.Bool
+func TestCompressedPushesAreReplayed(t *testing.T) {
 	dir, crashed := t.TempDir(), t.TempDir()
-	n := startBarring(t, dir, &barred)
+	n := start(t, testConfig(dir), newMemStore(), nil)
 	plain := app("plain", at(plainBegin, strings.Repeat("x", 500), "detected_level", "info"))
 	n.push("t", plain)
-	require.False(t, barred.Load(), "plain lines need no new record")
 
 	attributed, size := attributedPush()
 	before := n.logs.data.Size()
 	n.push("t", attributed)
 	require.Less(t, n.logs.data.Size()-before, int64(size/4))
-	require.True(t, barred.Load())
 	copyDirConsistently(t, n.Ingester, dir, crashed)
 	n.end()
 
@@ -60,24 +42,12 @@ func TestCompressedPushesAreReplayedAndBarEarlierReleases(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 1+len(attributed.Entries), report.Tenants["t"].Entries)
 
-	// After a crash and after a clean stop, all entries are there, and a clean stop leaves no compressed push.
+	// After a crash and after a clean stop, all entries are there.
 	for _, dir := range []string{dir, crashed, crashed} {
-		require.False(t, barred.Load())
-		n = startBarring(t, dir, &barred)
-		require.Equal(t, n.logs.data.Size() > 0, barred.Load())
+		n = start(t, testConfig(dir), newMemStore(), nil)
 		require.Equal(t, sorted(expect("t", plain, attributed)), sorted(inMemory(t, n.Ingester, "t")))
 		n.end()
-		require.Zero(t, n.logs.data.Size())
 	}
-}
-
-func TestPushIsLoggedWholeIfEarlierReleasesCannotBeBarred(t *testing.T) {
-	n := start(t, testConfig(t.TempDir()), newMemStore(), nil)
-	defer n.end()
-	n.logs.bar.set = func(bool) error { return errors.New("no space left on device") }
-	attributed, size := attributedPush()
-	n.push("t", attributed)
-	require.Greater(t, n.logs.data.Size(), int64(size))
 }
 
 // What was logged once must stay readable.

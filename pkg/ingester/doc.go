@@ -112,10 +112,9 @@
 //	logs.removing   serializes the removal of segments; it precedes flushedRefs.mu
 //	flushedRefs.mu  the segments that the records of flushes refer to
 //	disk.reading    serializes the checks of the disk; it precedes flushQueue.mu
-//	rollbackBar.mu  serializes the changes of the bar against earlier releases
 //
-// The mutexes of a queue, of inflightAppends and of a wal.Log are innermost. Only spiller.mu, logs.removing,
-// disk.reading and rollbackBar.mu are held during I/O or compression. All other shared state is atomic.
+// The mutexes of a queue, of inflightAppends and of a wal.Log are innermost. Only spiller.mu, logs.removing and
+// disk.reading are held during I/O or compression. All other shared state is atomic.
 //
 // # Caveats
 //

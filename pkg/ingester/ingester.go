@@ -73,8 +73,6 @@ type Deps struct {
 	LogsLost func()
 	// LogsDamaged, if not nil, is called before the ingester serves if the replay has skipped a part of the logs.
 	LogsDamaged func(ctx context.Context)
-	// BarEarlierReleases, if not nil, makes releases up to 0.8.0 refuse to start on the logs, or lets them again.
-	BarEarlierReleases func(barred bool) error
 	// Identity is opened and closed with the logs. It may be nil.
 	Identity *wal.Identity
 	// IsReplicated reports whether other members store the pushes, too; nil: they do not. It is called for each commit.
@@ -272,7 +270,6 @@ func (i *Ingester) closeLogs() error {
 	// After a replay that has failed or was stopped, no chunk refers to the segments that it has not read.
 	if i.replayed.Load() != nil {
 		i.truncator.truncate()
-		i.truncator.admitEarlierReleases()
 	}
 	return i.logs.close()
 }

@@ -41,7 +41,6 @@ type logs struct {
 	inflightCheckpoints inflightAppends
 	flushedRefs         flushedRefs
 	disk                disk
-	bar                 rollbackBar
 
 	// signal wakes the truncator. drainWanted asks it for a drain, and it sets draining during one.
 	signal      chan struct{}
@@ -69,7 +68,6 @@ func newLogs(cfg *Config, deps *Deps, flushes *flushQueue, metrics *metrics) *lo
 		flushes:  flushes,
 		metrics:  metrics,
 		log:      deps.Log,
-		bar:      rollbackBar{set: deps.BarEarlierReleases},
 		signal:   make(chan struct{}, 1),
 	}
 	l.isReplicated = deps.IsReplicated

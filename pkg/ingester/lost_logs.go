@@ -38,11 +38,6 @@ func (l *logs) noticeLostSegments() bool {
 	if l.onLost != nil {
 		l.onLost()
 	}
-	if err := l.bar.restore(); err != nil {
-		l.log.Warn("cannot mark the WAL as incompatible with releases up to 0.8.0; "+
-			"shut down cleanly before you downgrade to one of them",
-			"dir", l.cfg.WALDir, "err", err)
-	}
 	l.identity.Reopen()
 	return true
 }

@@ -320,9 +320,6 @@ func (r *replayer) takeFragment(item *pageItem, from int, seg uint64, now int64)
 }
 
 func (r *replayer) readPush(b []byte, at wal.Position) error {
-	if b[0] == recordCompressedPush {
-		r.logs.barEarlierReleases()
-	}
 	b, err := pushOf(b, &r.page)
 	if err != nil {
 		return err
