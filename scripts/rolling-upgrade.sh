@@ -25,9 +25,4 @@ for old; do
 		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
 			go test -v -count=1 -vet=off -timeout 30m -run 'TestUpgradeWithSecret$' ./integration/upgrade
 	fi
-	# Only this release merges the state of several stores.
-	if [[ $old == 3105c58e ]]; then
-		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
-			go test -v -count=1 -vet=off -run 'TestStateAcrossRollback$' ./integration/faults
-	fi
 done

@@ -2,11 +2,8 @@ package faults
 
 import (
 	"net/http"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -54,34 +51,4 @@ func TestMigrateAgainBringsNothingBack(t *testing.T) {
 	migrate()
 	s.run(destination, there)
 	s.requireState(destination, "c")
-}
-
-// The old release merges the stores of all periods, and finds the copy that the move has left behind.
-func TestStateAcrossRollback(t *testing.T) {
-	old := os.Getenv("LOGSTORE_OLD")
-	if old == "" {
-		t.Skip("make soak runs it: LOGSTORE_OLD must name the program of an older version")
-	}
-	s := newPeriodStores(t)
-	before, after := layout{first: "one", rules: "one"}, layout{first: "one", next: "two", rules: "two"}
-	p, _ := s.fill(before)
-	s.create(p, "b")
-	s.run(p, after)
-	s.remove(p, "a")
-	s.create(p, "c")
-	harness.Eventually(t, time.Minute, "the cancellation is in the table", func() bool {
-		events, _ := filepath.Glob(filepath.Join(s.s3.Directory("two"), "__logstore__/deletes/cancel/*/*.json"))
-		return len(events) == 0
-	})
-
-	p.Bin = old
-	s.run(p, after)
-	s.requireState(p, "b", "c")
-	s.remove(p, "b")
-
-	p.Bin = ""
-	s.run(p, after)
-	s.requireState(p, "c")
-	s.run(p, before)
-	s.requireState(p, "c")
 }

@@ -168,35 +168,5 @@ func OnlyRequests(items map[string]home.Item) (pending int) {
 	return pending
 }
 
-const heldKey = ownPrefix + "held.json"
-
-// heldNote tells release 0.7.0 which requests a store has had, so that a request which is missing counts as cancelled.
-type heldNote struct {
-	Version int `json:"version"`
-	// Requests are the times of creation in milliseconds, by tenant:id.
-	Requests map[string]int64 `json:"requests"`
-}
-
-// JournalKey implements home.Items. Release 0.7.0 writes that note with the first table.
+// JournalKey implements home.Items. Release 0.7.0 writes the note on the key prefix with the first table.
 func (Items) JournalKey() string { return prefixNoteKey }
-
-// WriteJournal implements home.Items.
-func (i Items) WriteJournal(ctx context.Context, from, to objstore.Bucket, items map[string]home.Item) error {
-	held := heldNote{Version: noteVersion, Requests: map[string]int64{}}
-	source, target := newPlace(from, &i.Config, i.Logger, time.Now), newPlace(to, &i.Config, i.Logger, time.Now)
-	for _, p := range []*place{source, target} {
-		if _, err := p.readNote(ctx, heldKey, &held); err != nil {
-			return err
-		}
-	}
-	for key, item := range items {
-		var parts []carriedPart
-		if !isRewrite(key) && json.Unmarshal(item.Body, &parts) == nil {
-			held.Requests[key] = parts[0].Created
-		}
-	}
-	if len(held.Requests) == 0 {
-		return nil
-	}
-	return target.writeNote(ctx, heldKey, held)
-}

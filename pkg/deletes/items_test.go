@@ -78,7 +78,7 @@ func newItems(t *testing.T) Items {
 }
 
 func TestItemsReplaceTheRequestsOfAnotherStore(t *testing.T) {
-	from, pending, want := filled(t)
+	from, _, want := filled(t)
 	m := start(t, from)
 	require.NoError(t, m.RecordRewritten(t.Context(), m.Requests("acme")[0].Parts, []string{"chunk"}, nil))
 	to := objstoretest.NewMemory()
@@ -94,10 +94,6 @@ func TestItemsReplaceTheRequestsOfAnotherStore(t *testing.T) {
 	require.True(t, there.WasRewritten("acme", "chunk"))
 	require.False(t, there.UnmergedEvents(t.Context()))
 
-	require.NoError(t, kind.WriteJournal(t.Context(), from, to, items))
-	held, err := to.Get(t.Context(), "__logstore__/deletes/held.json")
-	require.NoError(t, err)
-	require.Contains(t, string(held), `"acme:`+pending+`":1768910400000`)
 	require.Equal(t, 2, OnlyRequests(items))
 	require.Len(t, items, 3)
 }

@@ -3,50 +3,14 @@ package home
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"maps"
 	"time"
 
 	"logstore/pkg/objstore"
 )
 
-// journal is what release 0.7.0 keeps about the objects of a store (FORMAT.md).
-type journal struct {
-	Version int                     `json:"version"`
-	Objects map[string]journalEntry `json:"objects"`
-}
-
-type journalEntry struct {
-	Hash    string `json:"hash"`
-	Version int64  `json:"version"`
-	Removed int64  `json:"removed,omitempty"`
-}
-
 // JournalKey implements Items.
 func (o Objects) JournalKey() string { return Prefix + o.Name + ".journal" }
-
-// WriteJournal implements Items. It keeps the entries of both stores, because a third store may have their objects.
-func (o Objects) WriteJournal(ctx context.Context, from, to objstore.Bucket, items map[string]Item) error {
-	all := journal{Version: 1, Objects: map[string]journalEntry{}}
-	for _, b := range []objstore.Bucket{to, from} {
-		body, err := b.Get(ctx, o.JournalKey())
-		if err != nil && !errors.Is(err, objstore.ErrNotFound) && !errors.Is(err, objstore.ErrCorrupt) {
-			return err
-		}
-		var one journal
-		_ = json.Unmarshal(body, &one) // A damaged journal counts as empty.
-		maps.Copy(all.Objects, one.Objects)
-	}
-	now := time.Now().UnixMilli()
-	for key, item := range items {
-		all.Objects[key] = journalEntry{Hash: hash(item.Body), Version: max(now, all.Objects[key].Version+1)}
-	}
-	if len(all.Objects) == 0 {
-		return nil
-	}
-	return writeJSON(ctx, to, o.JournalKey(), all)
-}
 
 // isMirror reports whether release 0.7.0 has kept a store alike with the home of its time.
 func (h *Home) isMirror(ctx context.Context, b objstore.Bucket) (bool, error) {

@@ -35,9 +35,6 @@ type Items interface {
 	Add(ctx context.Context, b objstore.Bucket, items map[string]Item) error
 	// JournalKey is the key of an object that a store has once release 0.7.0 has mirrored the items there.
 	JournalKey() string
-	// WriteJournal tells release 0.7.0 that a store has got the items of another. After a rollback that release merges
-	// all stores. It would bring back from the old store what was removed from the new one.
-	WriteJournal(ctx context.Context, from, to objstore.Bucket, items map[string]Item) error
 }
 
 // Objects are the Items of a kind whose items are plain objects.

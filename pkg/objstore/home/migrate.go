@@ -123,9 +123,6 @@ func (h *Home) Migrate(ctx context.Context, items map[string]Item, to *Home, opt
 		r.Migrated = map[string]map[string]string{}
 	}
 	r.Migrated[h.Name()] = seen
-	if err := to.cfg.Items.WriteJournal(ctx, h, target, items); err != nil {
-		return m, err
-	}
 	return m, to.writeRecord(ctx, target, r)
 }
 
