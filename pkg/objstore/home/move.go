@@ -92,9 +92,6 @@ func (h *Home) carry(ctx context.Context, items map[string]Item, from, to *findi
 	if err := pointCarried.Hit(); err != nil {
 		return err
 	}
-	if err := h.cfg.Items.WriteJournal(ctx, from.Bucket, to.Bucket, items); err != nil {
-		return err
-	}
 	h.logger.Info("state carried over to its new home", "from", from.Name(), "to", to.Name(), "items", len(items))
 	return nil
 }
