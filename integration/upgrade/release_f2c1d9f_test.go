@@ -60,7 +60,7 @@ func stateF2c1d9f(s *store) {
 		"step", daily)
 	s.deletesAndTokens()
 	s.pendingSamples()
-	s.metrics("streams that one member has alone", "logstore_distributor_single_copies")
+	s.metrics("streams that one member has alone", "logstore_distributor_under_replicated_streams")
 	s.corruptions()
 }
 
@@ -89,7 +89,7 @@ func lastF2c1d9f(s *store) {
 	s.Process = first
 	harness.Eventually(s.t, time.Minute, "the second member has all streams", func() bool {
 		_, body := s.get(caller{user: prometheus}, "/metrics")
-		return strings.Contains(body, "\nlogstore_distributor_single_copies 0\n")
+		return strings.Contains(body, "\nlogstore_distributor_under_replicated_streams 0\n")
 	})
 	first.Kill()
 	s.Process = second

@@ -317,7 +317,7 @@ func (a *App) newAPI() error {
 			return api.TenantReports(a.ingester.Streams(), a.distributor.Tenants(), a.limits)
 		}, Storage: a.storageReport, Disk: a.disk.Reports,
 		Shutdown: server.ShutdownMarker(a.set.Server.ShutdownMarker), ShutdownIngester: a.shutdownIngester, LogLevel: a.level, Build: a.build,
-		Logger: a.logger.With("component", "http"), Registerer: a.registry, Gatherer: withFormerNames(a.registry),
+		Logger: a.logger.With("component", "http"), Registerer: a.registry, Gatherer: a.registry,
 	})
 	return nil
 }

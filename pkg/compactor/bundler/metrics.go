@@ -22,8 +22,6 @@ func newMetrics(
 	counter := func(name, help string) prometheus.Counter {
 		return f.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
 	}
-	counter("logstore_compactor_sidecar_packs_joined_total",
-		"Deprecated, always 0. Was the number of bundles of several days.")
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "logstore_compactor_skipindex_pending_tables",
 		Help: "Current number of index tables of past days whose skip indexes are not all built and merged yet.",

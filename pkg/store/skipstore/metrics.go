@@ -18,7 +18,6 @@ type metrics struct {
 
 func newMetrics(r prometheus.Registerer) *metrics {
 	f := promauto.With(r)
-	f.NewCounter(prometheus.CounterOpts{Name: "logstore_store_sidecar_lists_total", Help: "Deprecated, always 0. Was the number of streams whose skip indexes were listed."})
 	return &metrics{
 		stored:         f.NewCounter(prometheus.CounterOpts{Name: "logstore_store_skipindex_stored_total", Help: "Total number of skip indexes written to the bucket."}),
 		storedBytes:    f.NewCounter(prometheus.CounterOpts{Name: "logstore_store_skipindex_stored_bytes_total", Help: "Total number of bytes of skip indexes written to the bucket."}),
