@@ -90,12 +90,6 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 		return nil, err
 	}
 
-	parsed, _ := syntax.Parse(stored)
-	if old, ok := parsed.(syntax.SampleExpr); ok && q.metric() == nil &&
-		yields(&f, numbers, old.String()) && formOf(old, stored).Query == f.Query {
-		expr = old // The form is unchanged.
-	}
-
 	// A metric query keeps the layout and the comments that its author gave it.
 	_, op, limit := conditionOf(expr)
 	m, err := MeaningOf(spelled(expr, stored, f.Query, fmt.Sprint(f.Query, " ", op, " ", decimal(limit))), "")

@@ -45,33 +45,11 @@ func formOf(expr syntax.SampleExpr, text string) RuleForm {
 	}
 	for _, f := range forms {
 		f.Window = windowOf(expr)
-		if yields(&f, numbers, printed) {
+		if written, err := ruleOf(&f, numbers); err == nil && written.String() == printed {
 			return f
 		}
 	}
 	return RuleForm{Query: strings.TrimSpace(text), When: whenAny, Window: windowOf(expr)}
-}
-
-// yields reports whether this release or an earlier one turns a form into the printed expression.
-func yields(f *RuleForm, numbers readings, printed string) bool {
-	return slices.ContainsFunc([]bool{false, true}, func(former bool) bool {
-		numbers.formerValue = former
-		expr, err := ruleOf(f, numbers)
-		return err == nil && (expr.String() == printed || formerText(expr) == printed)
-	})
-}
-
-// formerText prints a rule as 0.12.0 wrote it, which kept the errors of parsers and gave count_uniq no zeros.
-func formerText(expr syntax.SampleExpr) string {
-	value, op, limit := conditionOf(expr)
-	if r, ok := withoutZeros(value).(*syntax.RangeAggregation); ok && op == "<" && r.Properties().Field {
-		expr = binary(r, op, literal(limit))
-	}
-	text := expr.String()
-	for _, r := range rangesIn(expr) {
-		text = strings.Replace(text, r.Query.String(), withErrors(r.Query).String(), 1)
-	}
-	return text
 }
 
 // withErrors undoes engine.DropErrors.
@@ -127,9 +105,6 @@ func searchesOf(expr syntax.SampleExpr, when string, asTerms bool) (forms []Rule
 		lead = binary(lead, op, literal(limit))
 	}
 	forms = append(forms, plain, RuleForm{Query: t.searchWhere(append(tests[1:], lead)), When: WhenWhere})
-	if op == "" && len(tests) > 1 { // With readings.formerValue, such tests have kept their order.
-		forms = append(forms, RuleForm{Query: t.searchWhere(tests), When: WhenWhere})
-	}
 	if plain.When != when { // An absence may also be that of the lines of a metric query.
 		count := &syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: ranges[0].Query, Range: ranges[0].Range}
 		plain.Query = summing(count, groups).String()
@@ -334,10 +309,6 @@ func (t *tableText) searchWhere(tests []syntax.SampleExpr) string {
 		var either []string
 		for _, comparison := range chain(test, "or") {
 			value, op, limit := conditionOf(comparison)
-			if _, equal := operands(comparison, "unless"); equal != nil {
-				value, _, limit = conditionOf(equal)
-				op = "!="
-			}
 			column := t.column(value)
 			if len(columns) > searchexpr.MaxColumns {
 				return ""

@@ -24,8 +24,6 @@ type readings struct {
 	byLines map[[2]string]reading
 	// replacesBare is set if the threshold was chosen for the bare durations of another search.
 	replacesBare bool
-	// formerValue writes a rule as 0.13.0 did, whose value was never that of an OR, nor that of a != on a number.
-	formerValue bool
 }
 
 type reading struct {
@@ -81,8 +79,6 @@ type tableQueries struct {
 	units  []string
 	// all counts the lines of each group.
 	all syntax.SampleExpr
-	// formerValue is that of the readings.
-	formerValue bool
 }
 
 func (q *Query) tableQueries(window time.Duration, numbers readings) (*tableQueries, error) {
@@ -103,7 +99,6 @@ func (q *Query) tableQueries(window time.Duration, numbers readings) (*tableQuer
 	last := len(figures) - 1
 	t := &tableQueries{Pipes: p.pipes, labels: groupLabels(p.pipes.By), figures: figures, all: figures[last].query}
 	t.parsed = q
-	t.formerValue = numbers.formerValue
 	for _, f := range figures[:last] {
 		value := f.query
 		if f.Func == searchexpr.Share {
@@ -193,7 +188,7 @@ func (t *tableQueries) compared(
 	number, precision, err := inUnit(bound.Quantity, t.units[i], text)
 	if t.isCount(i) && bound.Holds(searchexpr.Quantity{}, searchexpr.Scale{}) != not {
 		value = t.withZeros(value)
-	} else if not && !t.isCount(i) && !t.formerValue {
+	} else if not && !t.isCount(i) {
 		value = t.withMissing(i)
 	}
 	if precision > 0 { // A table rounds, too. Otherwise the average of three times 100ms would be above 100ms.
@@ -283,13 +278,10 @@ func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, err
 		bound.Value = shifted(bound.Value, 2)
 	}
 	value, limit, err := t.compared(i, bound, c.Not, c.Text)
-	switch {
-	case !c.Not:
-		return binary(value, bound.Op, limit), err
-	case t.isCount(i) || !t.formerValue:
-		return binary(value, "!=", limit), err
+	if c.Not {
+		bound.Op = "!="
 	}
-	return binary(t.withZeros(t.all), "unless", binary(value, "==", limit)), err
+	return binary(value, bound.Op, limit), err
 }
 
 // rowsWhere returns the query for the rows that pass the where pipes among some steps. It has the form
@@ -313,9 +305,7 @@ func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExp
 			} else {
 				all = append(all, test)
 			}
-			_, op, _ := conditionOf(test)
-			mayLead := !t.formerValue || (op != "" && !step.Any)
-			if rank := t.rankOf(&step, k); mayLead && rank >= leadRank {
+			if rank := t.rankOf(&step, k); rank >= leadRank {
 				lead, leadRank = len(all)-1, rank
 			}
 		}

@@ -388,15 +388,14 @@ func TestRuleWatchesWhatWasMeant(t *testing.T) {
 	assert.Equal(t, unitSeconds, s.rule(RuleForm{Query: "* | stats p95(took)", Threshold: "1s"}, "").Unit)
 }
 
-func TestRuleOfAnEarlierReleaseOpensAsItsSearch(t *testing.T) {
+// These rules are as 0.12.0 wrote them. They open as LogQL, and saving the form must not change them.
+func TestRuleOfAnEarlierReleaseKeepsItsExpression(t *testing.T) {
 	s := newStore(t, inMemory)
-	for query, stored := range map[string]string{
-		`{a="b"} | json`: `sum by (service_name) (count_over_time({a="b"} | json [5m])) > 1`,
-		`{a="b"} | stats count_uniq(c)`: `approx_count_distinct(__value__,{a="b"} | label_format ` +
-			"__value__=`{{field \"c\"}}`[5m]) by () < 5",
+	for _, stored := range []string{
+		`sum by (service_name) (count_over_time({a="b"} | json [5m])) > 1`,
+		`approx_count_distinct(__value__,{a="b"} | label_format ` + "__value__=`{{field \"c\"}}`[5m]) by () < 5",
 	} {
 		f := meaningOf(t, stored).Form
-		assert.Equal(t, query, f.Query)
 		assert.Equal(t, stored, s.rule(f, stored).Expr)
 	}
 }
