@@ -69,7 +69,7 @@ func stateF2c1d9f(s *store) {
 func lastF2c1d9f(s *store) {
 	first, join := s.Process, "JOIN="+s.gossip
 	original, dir := unpack(s.t, s.release), s.t.TempDir()
-	for _, name := range []string{"config.yaml", "overrides.yaml", "users.yaml", "schema.json", "patterns.gz"} {
+	for _, name := range []string{"config.yaml", "overrides.yaml", "users.yaml", "schema.json"} {
 		require.NoError(s.t, os.Rename(filepath.Join(original, name), filepath.Join(dir, name)))
 	}
 

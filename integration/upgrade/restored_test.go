@@ -1,13 +1,11 @@
 package upgrade
 
 import (
-	"compress/gzip"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -95,37 +93,12 @@ func TestReleasedPatternsUnderLimits(t *testing.T) {
 	}
 }
 
-func TestReleasedSavedPatternsBesideASample(t *testing.T) {
+// The patterns that releases up to 0.5.0 saved quote lines, and no delete request would erase them.
+func TestReleasedSavedPatternsAreRemoved(t *testing.T) {
 	t.Parallel()
-	o := newObserver(t)
-	p := o.start(oneTenant + "limits_config: {max_query_bytes_read: 1MB, max_query_lookback: 30m}")
-	pushOrders(t, p, o.begin, 10)
-	require.NoError(t, p.Stop())
-
-	// The file has the form that 0.5.0 writes. A recorded file would have expired.
-	var file strings.Builder
-	packed := gzip.NewWriter(&file)
-	fmt.Fprintln(packed, `{"version":1}`)
-	for word, at := range map[string]time.Time{"rare": o.begin, "old": o.begin.Add(-40 * time.Minute)} {
-		fmt.Fprintf(packed, `{"tenant":"fake","labels":{"app":"shop","pod":%[1]q},"templates":[{"level":"info",`+
-			`"tokens":[%[1]q," ","event"],"kinds":"wsw","step":10000000000,"samples":[[%d,1]],"bytes":[9]}]}`+"\n",
-			word, at.Unix()/10)
-	}
-	require.NoError(t, packed.Close())
-	harness.WriteFile(t, filepath.Join(o.dir, "data"), "patterns.gz", file.String())
-	p.Start()
-
-	list := func() string {
-		body := harness.Request(t, p, http.MethodGet, shopPatterns, "", http.StatusOK)
-		require.Contains(t, body, "was paid")
-		return body
-	}
-	harness.Eventually(t, time.Minute, "the saved pattern is listed", func() bool {
-		return strings.Contains(list(), "rare event")
-	})
-	require.NotContains(t, list(), "old event", "the lookback hides it")
-
-	deletion := `/loki/api/v1/delete?query={pod="rare"}&start=` + seconds(o.begin.Unix())
-	harness.Request(t, p, http.MethodPost, deletion, "", http.StatusNoContent)
-	require.NotContains(t, list(), "rare event")
+	s := newStore(t, &releaseD2aed71c)
+	file := filepath.Join(s.dir, "patterns.gz")
+	require.FileExists(t, file)
+	s.start()
+	require.NoFileExists(t, file)
 }

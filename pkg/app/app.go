@@ -278,9 +278,8 @@ func (a *App) newPatterns() (err error) {
 		return nil
 	}
 	a.patterns, err = patterns.NewService(*a.set.Patterns, patterns.Deps{
-		Deletes: a.requests, Logger: a.logger.With("component", "patterns"),
+		Logger:  a.logger.With("component", "patterns"),
 		Observe: a.observe,
-		Horizon: a.notices.Horizon,
 		Owns: func(tenant string, hash uint64) bool {
 			owner, ok := a.ring.Owner(ring.Token(tenant, hash))
 			return !ok || owner.Self
@@ -411,6 +410,7 @@ func (a *App) Run(ctx context.Context) error {
 		parts.Start("remote write", a.runRemoteWrite)
 		parts.Start("ruler", a.ruler.Run)
 	}
+	a.removeSavedPatterns()
 	parts.Start("patterns", server.IfAny(a.patterns != nil, a.patterns.Run))
 	grpcAddr := "none"
 	if calls != nil {

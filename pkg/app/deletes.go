@@ -35,7 +35,7 @@ func (a *App) newDeletes() (err error) {
 		PeersAway: a.somePeerAway,
 		Bucket:    a.state.Deletes,
 		Unsettled: a.state.Deletes.Unsettled,
-		Limits:    a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: registry,
+		Limits:    a.limits, Broadcast: a.broadcastDelete, Logger: a.logger.With("component", "deletes"), Registerer: registry,
 	})
 	if !cfg.Frozen {
 		a.deletes = a.requests

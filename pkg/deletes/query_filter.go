@@ -16,8 +16,6 @@ import (
 type Filters struct {
 	// Unread is true if there may be requests that were not read.
 	Unread bool
-	// Unshared is true if the only such requests are in the directory of another member.
-	Unshared bool
 
 	waiting  *filterIndex
 	replaced []*rewrite

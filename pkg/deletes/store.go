@@ -97,8 +97,6 @@ type Deps struct {
 	Broadcast func(message []byte)
 	// PeersAway reports whether a member does not answer, so that its broadcasts may be missed; may be nil.
 	PeersAway func() bool
-	// Made is called for each new part of a request that is not processed; may be nil.
-	Made func(*Filter)
 	// Processed is called whenever parts may have been processed; may be nil.
 	Processed func()
 	// Purge empties the caches that may have values of deleted lines (purge.go); may be nil.
@@ -114,7 +112,6 @@ type Store struct {
 	cfg       Config
 	limits    *limits.Overrides
 	broadcast func(message []byte)
-	made      func(*Filter)
 	logger    *slog.Logger
 	metrics   *metrics
 	now       func() time.Time
@@ -179,7 +176,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{
-		cfg: cfg, limits: deps.Limits, broadcast: deps.Broadcast, made: deps.Made, logger: deps.Logger, now: deps.Now,
+		cfg: cfg, limits: deps.Limits, broadcast: deps.Broadcast, logger: deps.Logger, now: deps.Now,
 		refreshing: make(chan struct{}, 1), current: newTable(),
 		views: map[string]*view{}, processed: map[string]time.Time{}, compiled: newCompiledParts(),
 	}
@@ -195,9 +192,6 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		Busy:         deps.PeersAway,
 	})
 	s.metrics = newMetrics(deps.Registerer, s.waiting)
-	if s.made == nil {
-		s.made = func(*Filter) {}
-	}
 	if s.onProcessed = deps.Processed; s.onProcessed == nil {
 		s.onProcessed = func() {}
 	}
@@ -313,8 +307,6 @@ func (s *Store) rebuildViews() {
 			noted[r.Parts[i].Name()] = true
 		}
 	}
-	var fresh []*Filter
-	defer func() { s.madeAll(fresh) }() // after mu is released
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, p := range next.parts {
@@ -323,7 +315,7 @@ func (s *Store) rebuildViews() {
 		case ok && before.State != Processed && p.State == Processed:
 			s.processed[name] = s.processedAtLocked(p.Tenant, now)
 		case !ok && p.State != Processed:
-			fresh = append(fresh, s.compileLocked(name, p))
+			s.compileLocked(name, p)
 		}
 	}
 	for name, at := range s.processed {
@@ -380,8 +372,6 @@ func (s *Store) note(e *event) {
 		s.rebuildViews() // The cancel arrived first and must be applied after the add.
 		return
 	}
-	var fresh []*Filter
-	defer func() { s.madeAll(fresh) }() // after mu is released
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.cancel {
@@ -396,7 +386,7 @@ func (s *Store) note(e *event) {
 	}
 	for _, name := range s.current.named(e.Tenant, e.ID) {
 		s.viewPartLocked(s.current.parts[name])
-		fresh = append(fresh, s.compileLocked(name, s.current.parts[name]))
+		s.compileLocked(name, s.current.parts[name])
 	}
 }
 
@@ -420,14 +410,6 @@ func (s *Store) cancelLocked(e *event) {
 		delete(s.processed, name)
 	}
 	v.waiting.remove(cancelled)
-}
-
-func (s *Store) madeAll(fresh []*Filter) {
-	for _, f := range fresh {
-		if f != nil {
-			s.made(f)
-		}
-	}
 }
 
 func (s *Store) viewLocked(tenant string) *view {
@@ -505,10 +487,7 @@ func (s *Store) KnownFilters(tenant string) Filters {
 	if s.limits.For(tenant).DeletionMode == limits.DeletionDisabled {
 		return Filters{}
 	}
-	f := Filters{now: s.now(), Unread: s.mayLackRequestsLocked()}
-	if !f.Unread && s.remote.isMissing(tenant) {
-		f.Unread, f.Unshared = true, true
-	}
+	f := Filters{now: s.now(), Unread: s.mayLackRequestsLocked() || s.remote.isMissing(tenant)}
 	if v := s.views[tenant]; v != nil {
 		f.waiting, f.replaced = v.waiting, v.replaced
 		f.emptied = v.emptied

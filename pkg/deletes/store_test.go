@@ -331,27 +331,6 @@ func TestHear(t *testing.T) {
 	require.ErrorIs(t, two.OnBroadcast(t.Context(), []byte("nonsense")), ErrTable)
 }
 
-// TestMade checks that made is called once on every member for each part of a request, however the member learns of it.
-func TestMade(t *testing.T) {
-	b := objstoretest.NewMemory()
-	one, two, late := newMember(t, b), newMember(t, b), newMember(t, b)
-	one.broadcast = func(message []byte) { require.NoError(t, two.OnBroadcast(t.Context(), message)) }
-	counts := map[*member][]string{}
-	for _, m := range []*member{one, two, late} {
-		m.made = func(f *Filter) { counts[m] = append(counts[m], f.Part.Query) }
-	}
-	one.add(t, `{app="x"}`, -3*time.Hour, -time.Hour)
-	one.add(t, `{app="y"} |= "a"`, -30*time.Hour, -time.Hour)
-	for _, m := range []*member{one, two, late, late} {
-		require.NoError(t, m.Refresh(t.Context()))
-		require.NoError(t, one.MergeEvents(t.Context(), nil, noFence))
-	}
-	for m, got := range counts {
-		require.ElementsMatch(t, []string{`{app="x"}`, `{app="y"} |= "a"`, `{app="y"} |= "a"`}, got, "%p", m)
-	}
-	require.Len(t, counts, 3)
-}
-
 // TestReplaced processes a request while readers may still find the old chunks: it hides lines in these and nowhere else,
 // also on a member that starts then, until no reader can refer to them.
 func TestReplaced(t *testing.T) {

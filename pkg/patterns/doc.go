@@ -5,10 +5,8 @@
 //   - Finder: answers a request. It mines the stored lines: all lines, or a sample (package logql/sample).
 //   - Miner: counts the lines of one service by pattern and level. Package miner finds the templates of messages. For
 //     an access log, the pattern has the method and the path of the request (request.go, routes.go).
-//   - saved patterns: those that an earlier release has mined at ingest. They complete a sample
-//     (saved_merge.go), and answer if there are no lines.
 //   - Aggregates: counts the lines and bytes of streams by level. The counts are pushed as streams of their own.
-//   - Service: the work in the background. It feeds and pushes the Aggregates, and keeps the saved patterns.
+//   - Service: the work in the background. It feeds and pushes the Aggregates.
 //
 // A pattern is text for the filter |>. That filter matches every line that the pattern counted, except for empty lines:
 // white space in the pattern is that of the line, and an omitted part of the line is a wildcard. An event without a

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"strings"
 	"testing"
 	"time"
@@ -39,8 +38,6 @@ func (s *shop) Query(ctx context.Context, p engine.Request) (engine.Result, erro
 	}
 	return res, err
 }
-
-func (*shop) OldestVisible(context.Context) (int64, error) { return math.MinInt64, nil }
 
 func (s *shop) write(service string, after time.Duration, level, line string) {
 	s.lines.Add(labels.FromStrings(serviceName, service), model.Entry{

@@ -20,13 +20,11 @@ type Config struct {
 	MaxLine int
 	// Messages are the keys of the message in a line in JSON or logfmt. The pattern is that of the message.
 	Messages []string
-	// Resolution is the step of the counts, and Keep the retention of saved patterns.
+	// Resolution is the step of the counts, and Keep is retain_for (see AtIngest).
 	Resolution, Keep time.Duration
 	// SamplePeriod is the step of Aggregates, PushPeriod the time between two pushes of them, and PushTimeout the
 	// timeout of a push.
 	SamplePeriod, PushPeriod, PushTimeout time.Duration
-	// File has the patterns that an earlier release has saved; empty: none.
-	File string
 	// AtIngest is set if the configuration asks for mining at ingest. Such a configuration expects the patterns of
 	// Keep, whatever max_query_length says.
 	AtIngest bool

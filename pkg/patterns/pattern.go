@@ -15,11 +15,11 @@ type Pattern struct {
 	Filter string
 	// Exact is Text with the numbers and other variables of the message, if all lines agree on them.
 	Exact string
-	// Message is the part of the pattern that tells people what the lines are about. Saved patterns have none.
+	// Message is the part of the pattern that tells people what the lines are about.
 	Message string
 	// Path is the part of Text that is the path of a request, for lines of an access log.
 	Path string
-	// Services are the sorted names of the services that wrote the lines. Saved patterns have none.
+	// Services are the sorted names of the services that wrote the lines.
 	Services []string
 	// Samples are in ascending order of time.
 	Samples []Sample
@@ -38,7 +38,7 @@ type Pattern struct {
 	examples []string
 }
 
-// Sample counts the lines in the step that begins at T, in nanoseconds. Earlier releases count no bytes.
+// Sample counts the lines in the step that begins at T, in nanoseconds.
 type Sample struct {
 	T     int64
 	Count int64

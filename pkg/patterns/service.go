@@ -5,10 +5,8 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-	"sync"
 	"time"
 
-	"logstore/pkg/deletes"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -21,16 +19,11 @@ const levelLabel = "detected_level"
 
 // Deps has the dependencies of a Service.
 type Deps struct {
-	// Horizon returns the time in nanoseconds before which retention has removed lines of a tenant.
-	// Counts of earlier times are not returned.
-	Horizon func(tenant string) int64
 	// Observe subscribes fn to all pushes until cancel is called.
 	Observe func(fn func(tenant string, streams []writeapi.Stream)) (cancel func())
 	// Owns reports whether this member is the one of a stream's replicas that counts its lines, so that each line is
 	// counted once.
 	Owns func(tenant string, hash uint64) bool
-	// Deletes are the requests to delete lines; nil: there are none.
-	Deletes *deletes.Store
 	// Counts reports whether Aggregates are enabled for a tenant, and Push writes them.
 	Counts func(tenant string) bool
 	Push   func(context.Context, *wire.PushRequest) error
@@ -39,14 +32,11 @@ type Deps struct {
 	Logger   *slog.Logger
 }
 
-// Service counts the pushed lines of the streams that this member owns, and keeps the saved patterns.
+// Service counts the pushed lines of the streams that this member owns.
 type Service struct {
 	cfg    Config
 	deps   Deps
 	counts *Aggregates
-
-	mu    sync.Mutex
-	saved []savedStream
 }
 
 // NewService returns the Service of this process.
@@ -60,12 +50,10 @@ func NewService(cfg Config, deps Deps) (*Service, error) {
 // Run counts what is pushed until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	end := s.deps.Observe(s.count)
-	s.load()
 	tick := time.NewTicker(s.cfg.PushPeriod)
 	defer tick.Stop()
 
 	for {
-		s.expire()
 		select {
 		case <-ctx.Done():
 			end()

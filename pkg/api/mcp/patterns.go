@@ -25,9 +25,7 @@ func (c *call) patterns(ctx context.Context) error {
 		return err
 	}
 	step := max(int64(time.Minute), (c.span.End-c.span.Start)/patternSteps)
-	finder := *c.deps.Patterns
-	finder.Ingest = nil // The patterns from ingest have no services, and their time range is rounded.
-	found, err := finder.Find(ctx, patterns.Request{Query: query, Range: c.span, Step: step, Select: true})
+	found, err := c.deps.Patterns.Find(ctx, patterns.Request{Query: query, Range: c.span, Step: step, Select: true})
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,6 @@ func (m *builder) patterns() {
 	c.MaxLine = p.MaxAllowedLineLength
 	c.Resolution, c.Keep = p.SampleInterval, p.RetainFor
 	c.SamplePeriod, c.PushPeriod, c.PushTimeout = p.MetricAggregation.SamplePeriod, p.MetricAggregation.PushPeriod, p.MetricAggregation.Timeout
-	c.File = filepath.Join(m.cfg.Common.PathPrefix, "patterns.gz")
 	c.AtIngest = p.EnabledGiven
 	m.Patterns = &c
 	m.check("pattern_ingester", c.Validate())
