@@ -11,7 +11,6 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -29,14 +28,6 @@ const (
 	// maxTime bounds the times of a request, so that no sum of two times overflows. It is in the year 2116.
 	maxTime = math.MaxInt64 / 2
 )
-
-// Querier runs queries, so that limits, label policies and delete requests apply. The caller of Find marks its context
-// with querier.WithInternalQueries.
-type Querier interface {
-	sample.Querier
-	// OldestVisible returns the timestamp of the oldest line that the tenants of the context may see.
-	OldestVisible(ctx context.Context) (int64, error)
-}
 
 // Request selects the lines whose patterns are found.
 type Request struct {
@@ -65,16 +56,13 @@ type Result struct {
 
 // Finder finds the patterns of any time range.
 type Finder struct {
-	Config  Config
-	Querier Querier
-	// Ingest has the patterns that an earlier release has mined at ingest; nil: there are none.
-	Ingest Ingested
+	Config Config
+	// Querier runs queries, so that limits, label policies and delete requests apply. The caller of Find marks its
+	// context with querier.WithInternalQueries.
+	Querier sample.Querier
 	// Messages returns the keys of a tenant's messages, in place of Config.Messages; nil: they are the same for all.
 	Messages func(tenant string) []string
 }
-
-// Ingested returns the patterns that were counted at ingest, in the steps that begin in [from, to).
-type Ingested func(ctx context.Context, matchers []*labels.Matcher, from, to, step int64) ([]Pattern, error)
 
 // Find mines the lines of a request.
 func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
@@ -90,18 +78,9 @@ func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 	if ids, err := tenant.IDs(ctx); err == nil && f.Messages != nil {
 		m.cfg.Messages = f.Messages(ids[0])
 	}
-	saved, err := f.fromIngest(ctx, req)
-	if err != nil {
-		return Result{}, err
-	}
-	m.saved = newSavedMerge(saved, req.Step)
 	found, err := m.find(ctx, req)
 	if err != nil {
 		return Result{}, err
-	}
-	// If all lines were mined, the saved patterns have nothing to add.
-	if len(found) == 0 || len(m.samples) > 0 {
-		found = m.saved.complete(found)
 	}
 
 	if err := m.describe(ctx, req, found); err != nil {
@@ -121,28 +100,11 @@ func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 	}, nil
 }
 
-// fromIngest returns the saved patterns of a plain selector.
-func (f *Finder) fromIngest(ctx context.Context, req Request) ([]Pattern, error) {
-	if f.Ingest == nil || len(pipeline.Effective(req.Query.Stages)) > 0 || req.Compare {
-		return nil, nil
-	}
-	oldest, err := f.Querier.OldestVisible(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	from := max(floor(req.Range.Start, int64(f.Config.Resolution)), oldest)
-	found, err := f.Ingest(ctx, req.Query.Matchers, from, req.Range.End, req.Step)
-	foldNames(found)
-	return Merge(found), err
-}
-
 // mining has the miners of one request.
 type mining struct {
 	cfg      Config
 	source   sample.Source
 	services map[string]*Miner
-	saved    *savedMerge
 	// samples has a warning for each sample.
 	samples []string
 	// templates counts the templates of all services. full is set once a line lost its pattern for lack of room.
@@ -290,7 +252,6 @@ func (m *mining) patterns(previous int64) []Pattern {
 }
 
 func (m *mining) add(service string, l Line) {
-	m.saved.observe(l)
 	one := m.services[service]
 	if one == nil {
 		one = NewMiner(m.cfg)
