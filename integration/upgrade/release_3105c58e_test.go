@@ -88,8 +88,8 @@ func (s *store) mirroredState(when string) {
 }
 
 func state3105c58e(s *store) {
-	s.ask("outlines answer without reading lines", beta,
-		`[(.data.result | map(.value[1])), .data.stats.summary.totalBytesProcessed]`,
+	s.ask("a count that the release took from outlines", beta,
+		`.data.result | map(.value[1])`,
 		"/loki/api/v1/query", "time", seconds(s.release.end),
 		"query", `sum(count_over_time({app="web"} | __search__=~"? status:5xx" [9d]))`)
 	s.deletesAndTokens()

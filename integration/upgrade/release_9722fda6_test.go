@@ -63,7 +63,7 @@ func TestReleasedInterruptedCopy(t *testing.T) {
 	t.Parallel()
 	s := newStore(t, &release9722fda6)
 	disk := filepath.Join(s.dir, "copying")
-	bucket := serveBucket(t, filepath.Join(disk, "s3"))
+	bucket, _ := serveBucket(t, filepath.Join(disk, "s3"))
 
 	// The note names the bucket by its address, which differs in each run.
 	records := filepath.Join(disk, "rules", "__logstore__", "state")

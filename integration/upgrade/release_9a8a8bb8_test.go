@@ -58,8 +58,8 @@ func (s *store) comparedLines(state string) {
 }
 
 func state9a8a8bb8(s *store) {
-	s.ask("outlines answer without reading lines", acme,
-		`[(.data.result | map(.value[1])), .data.stats.summary.totalBytesProcessed]`,
+	s.ask("a count that the release took from outlines", acme,
+		`.data.result | map(.value[1])`,
 		"/loki/api/v1/query", "time", seconds(s.release.end),
 		"query", `sum(count_over_time({app="proxy"} | __search__=~"? status:5xx" [9d]))`)
 	s.deletesAndTokens()

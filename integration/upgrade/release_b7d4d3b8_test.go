@@ -48,8 +48,8 @@ func questionsB7d4d3b8(s *store) {
 }
 
 func stateB7d4d3b8(s *store) {
-	s.ask("columns answer without reading lines", beta,
-		`[(.data.result | map([.metric, .value[1]]) | sort), .data.stats.summary.totalBytesProcessed]`,
+	s.ask("a count that the release took from columns", beta,
+		`.data.result | map([.metric, .value[1]]) | sort`,
 		"/loki/api/v1/query", "time", seconds(s.release.end),
 		"query", `sum by (status) (count_over_time({app="web"} | json [9d]))`)
 	s.deletesAndTokens()

@@ -33,6 +33,8 @@ type store struct {
 	dir     string
 	// bucket is the URL of the release's bucket in S3, or empty if the release has none.
 	bucket string
+	// objects is the directory with the objects of that bucket.
+	objects string
 	// gossip is the address at which other members join Process.
 	gossip  string
 	started []*harness.Process
@@ -42,21 +44,22 @@ type store struct {
 
 func newStore(t *testing.T, r *release) *store {
 	t.Helper()
-	dir := unpack(t, r)
-	return &store{t: t, release: r, dir: dir, bucket: serveBucket(t, filepath.Join(dir, "s3"))}
+	s := &store{t: t, release: r, dir: unpack(t, r)}
+	s.bucket, s.objects = serveBucket(t, filepath.Join(s.dir, "s3"))
+	return s
 }
 
-// serveBucket starts an S3 server with the files of a directory as its objects, and returns the URL of the bucket.
-// Without that directory it starts nothing.
-func serveBucket(t *testing.T, objects string) string {
+// serveBucket starts an S3 server with the files of a directory as its objects, and returns the URL of the bucket
+// and the new place of the files. Without that directory it starts nothing.
+func serveBucket(t *testing.T, objects string) (url, dir string) {
 	t.Helper()
 	if _, err := os.Stat(objects); errors.Is(err, fs.ErrNotExist) {
-		return ""
+		return "", ""
 	}
 	const name = "logs"
 	s3 := testservers.StartVersityGW(t)
 	require.NoError(t, os.Rename(objects, s3.Directory(name))) // A copy would lose the times of the objects.
-	return s3.URL(name)
+	return s3.URL(name), s3.Directory(name)
 }
 
 // prepare makes a new process on a data directory the current process, and does not start it.

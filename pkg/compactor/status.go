@@ -37,8 +37,8 @@ type Status struct {
 
 // SkipIndexesLeft counts the chunks of past days whose skip indexes the leader has yet to build.
 type SkipIndexesLeft struct {
-	// Missing chunks have no skip index, and Outdated ones have one of an earlier version.
-	Missing  int `json:"missing"`
+	Missing int `json:"missing"`
+	// Outdated is 0. The web page of release 0.15.0 fails without it.
 	Outdated int `json:"outdated"`
 }
 

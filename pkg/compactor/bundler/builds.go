@@ -16,28 +16,15 @@ import (
 // chunksPerTask bounds a BuildTask. With full chunks it takes some seconds of each processor.
 const chunksPerTask = 256
 
-// need says why a chunk needs a skip index. A pass serves the needs in this order.
-type need int
-
-const (
-	// needMissing is that of a chunk which each search has to read.
-	needMissing need = iota
-	// needOutdated is that of a chunk whose skip index of an earlier version still answers queries.
-	needOutdated
-	needs
-)
-
 // buildAll builds the skip indexes that the tables lack, until the pass has used up its time or its chunks.
 func (p *pass) buildAll(ctx context.Context) error {
 	var errs []error
-	for n := range needs {
-		for _, t := range slices.Backward(p.open) {
-			if p.left.of(t.Name)[n] == 0 || !p.mayBuild(ctx) {
-				continue
-			}
-			if err := p.buildTable(ctx, t, n); err != nil {
-				errs = append(errs, fmt.Errorf("cannot build the skip indexes of table %s: %w", t.Name, err))
-			}
+	for _, t := range slices.Backward(p.open) {
+		if p.left.of(t.Name) == 0 || !p.mayBuild(ctx) {
+			continue
+		}
+		if err := p.buildTable(ctx, t); err != nil {
+			errs = append(errs, fmt.Errorf("cannot build the skip indexes of table %s: %w", t.Name, err))
 		}
 	}
 	return errors.Join(errs...)
@@ -47,8 +34,8 @@ func (p *pass) mayBuild(ctx context.Context) bool {
 	return p.room.Load() > 0 && !p.outOfTime() && ctx.Err() == nil
 }
 
-// buildTable builds the skip indexes of a table's chunks with a need.
-func (p *pass) buildTable(ctx context.Context, t *pastTable, n need) error {
+// buildTable builds the skip indexes that a table lacks.
+func (p *pass) buildTable(ctx context.Context, t *pastTable) error {
 	p.left.recount(t.Name)
 	jobs, err := p.jobsOf(ctx, t)
 	if err != nil {
@@ -68,14 +55,14 @@ func (p *pass) buildTable(ctx context.Context, t *pastTable, n need) error {
 			if err != nil {
 				return err
 			}
-			return j.optional(j.build(ctx, plan.unbuilt[n], n))
+			return j.optional(j.build(ctx, plan.unbuilt))
 		})
 	}
 	return group.Wait()
 }
 
 // build hands the chunks to the members in tasks. After a task has failed it starts no other.
-func (j *job) build(ctx context.Context, refs []model.ChunkRef, n need) error {
+func (j *job) build(ctx context.Context, refs []model.ChunkRef) error {
 	group, failed := errgroup.WithContext(ctx)
 	for chunks := range slices.Chunk(refs, chunksPerTask) {
 		helper := j.builders.Acquire()
@@ -93,7 +80,7 @@ func (j *job) build(ctx context.Context, refs []model.ChunkRef, n need) error {
 			}
 			j.metrics.chunks.WithLabelValues("failed").Add(float64(len(result.Unreadable)))
 			j.metrics.chunks.WithLabelValues("built").Add(float64(result.Built))
-			j.left.subtract(j.t.Name, n, result.Built+len(result.Unreadable))
+			j.left.subtract(j.t.Name, result.Built+len(result.Unreadable))
 			return err
 		})
 	}
@@ -118,39 +105,4 @@ func (p *pass) buildTime() time.Duration {
 		return MaxBuildTime
 	}
 	return max(p.PassTime-p.Now().Sub(p.began), least)
-}
-
-// findUnbuilt sorts the chunks without a current skip index by their need. An unreadable chunk needs nothing, and
-// keeps the outdated skip index that it has.
-func (j *job) findUnbuilt(ctx context.Context, plan *plan) error {
-	if len(plan.missing) == 0 {
-		return nil
-	}
-	directories, err := skipstore.ReadOutdatedDirectories(ctx, j.t.chunks, j.bundles)
-	if err != nil {
-		return err
-	}
-	outdatedIn := map[model.ChunkRef]string{}
-	for i, directory := range directories {
-		if directory == nil {
-			continue
-		}
-		id := j.bundles[i].ID()
-		for _, ref := range directory.Refs() {
-			outdatedIn[ref] = id
-		}
-	}
-
-	for _, ref := range plan.missing {
-		id, outdated := outdatedIn[ref]
-		switch _, unreadable := j.unreadable.Load(ref); {
-		case unreadable:
-			delete(plan.replaced, id)
-		case outdated:
-			plan.unbuilt[needOutdated] = append(plan.unbuilt[needOutdated], ref)
-		default:
-			plan.unbuilt[needMissing] = append(plan.unbuilt[needMissing], ref)
-		}
-	}
-	return nil
 }

@@ -16,7 +16,6 @@ import (
 	"logstore/pkg/compactor/bundler"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/objstore"
 	"logstore/pkg/store/skipstore"
 )
 
@@ -34,66 +33,32 @@ func (w *world) recordBuilds() *[]model.ChunkRef {
 	return &refs
 }
 
-// outdate gives all bundles the keys of an earlier version, but removes those of the oldest day, which it returns.
-func (w *world) outdate(t *testing.T) (oldest int64) {
-	t.Helper()
-	oldest = schema.Day(slices.MinFunc(w.chunks(t), func(x, y model.ChunkRef) int { return int(x.From - y.From) }).From)
-	for name := range w.bundles(t) {
-		data, err := w.Bucket.Get(t.Context(), name.Key())
-		require.NoError(t, err)
-		require.NoError(t, w.Delete(t.Context(), name.Key()))
-		if name.State = "0503" + name.State[len(skipstore.BundleVersions):]; schema.Day(name.First) != oldest {
-			require.NoError(t, w.Put(t.Context(), name.Key(), data))
-		}
-	}
-	return oldest
-}
-
-func TestMissingSkipIndexesComeFirst(t *testing.T) {
+func TestBundlesOfAnEarlierVersionAreRebuiltNewestFirst(t *testing.T) {
 	testshort.Skip(t)
 	w := newWorld(t, "l29-v12-raw", 1000)
 	w.finish(t)
 	w.ripen(t)
-	oldest, all := w.outdate(t), len(w.chunks(t))
-	outdated := w.described(t)
-	missing := all - len(outdated)
-	require.Positive(t, missing)
-	require.NotEmpty(t, outdated)
+	for name := range w.bundles(t) {
+		data, err := w.Bucket.Get(t.Context(), name.Key())
+		require.NoError(t, err)
+		require.NoError(t, w.Delete(t.Context(), name.Key()))
+		name.State = "0503" + name.State[len(skipstore.BundleVersions):]
+		require.NoError(t, w.Put(t.Context(), name.Key(), data))
+	}
 
 	w.restart(t, 1)
-	order := w.recordBuilds()
+	order, all := w.recordBuilds(), len(w.chunks(t))
 	for built := 1; built <= all; built++ {
 		require.NoError(t, w.pass(t))
-		want := compactor.SkipIndexesLeft{Missing: max(0, missing-built), Outdated: min(len(outdated), all-built)}
-		require.Equal(t, want, w.builder.Left())
+		require.Equal(t, compactor.SkipIndexesLeft{Missing: all - built}, w.builder.Left())
 		require.Equal(t, float64(all-built), w.metric(t, "logstore_compactor_skipindex_pending_chunks"))
 		w.now = w.now.Add(2 * time.Hour)
 	}
-	for i, ref := range *order {
-		require.Equal(t, i < missing, schema.Day(ref.From) == oldest)
-		if i > missing {
-			require.LessOrEqual(t, schema.Day(ref.From), schema.Day((*order)[i-1].From), "newest days first")
-		}
-	}
+	newestFirst := func(x, y model.ChunkRef) int { return int(schema.Day(y.From) - schema.Day(x.From)) }
+	require.True(t, slices.IsSortedFunc(*order, newestFirst))
 	w.finish(t)
 	w.ripen(t)
 	w.sound(t)
-}
-
-func TestUnreadableChunkKeepsItsOutdatedSkipIndex(t *testing.T) {
-	w := newWorld(t, "l29-v12-raw", 1000)
-	w.finish(t)
-	w.ripen(t)
-	w.outdate(t)
-	outdated := w.described(t)
-
-	w.restart(t, 1000)
-	w.builder.Build = func(context.Context, schema.ChunkName) ([]byte, error) {
-		return nil, &objstore.RequestError{Status: 409, Code: "BlobArchived"}
-	}
-	w.finish(t)
-	w.ripen(t)
-	require.Equal(t, outdated, w.described(t))
 }
 
 func TestBuildsEndWithTheTimeOfThePass(t *testing.T) {

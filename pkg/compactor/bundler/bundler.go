@@ -204,7 +204,7 @@ func (s *Bundler) passOverPastDays(ctx context.Context) error {
 }
 
 // tables processes the tables without a note, until the pass has used up its time or its chunks. It first merges bundles
-// and counts the chunks that need a skip index, so that the builds can take the most useful ones first.
+// and counts the chunks that need a skip index, and then builds these.
 func (p *pass) tables(ctx context.Context) error {
 	names := make([]string, len(p.open))
 	outcomes, awaitsCopies := map[string]map[string]*outcome{}, map[string]string{}
@@ -240,10 +240,8 @@ func (p *pass) tables(ctx context.Context) error {
 	}
 	errs = append(errs, p.buildAll(ctx), p.copyAll(ctx))
 	if limit := p.limitReached(); limit != "" && p.backlog.Len() > 0 {
-		left := p.Left()
 		p.Logger.Info("skip indexes of past days not finished, continuing in the next pass",
-			"limit", limit, "tables", p.backlog.Len(), "lag", p.backlog.Lag(),
-			"missing", left.Missing, "outdated", left.Outdated)
+			"limit", limit, "tables", p.backlog.Len(), "lag", p.backlog.Lag(), "missing", p.Left().Missing)
 	}
 	return errors.Join(append(errs, ctx.Err())...)
 }

@@ -25,8 +25,8 @@
 // # Builds
 //
 // A pass first reads the tables that have changed, merges their bundles, and counts the chunks that need a skip index
-// (left.go). In the rest of its time all members build them (builds.go): first those of chunks without any, then those
-// of an earlier version, each from the newest day on. Bundles of an earlier version stay until their day is rebuilt.
+// (left.go). In the rest of its time all members build them (builds.go), from the newest day on. Bundles of an earlier
+// version are not used, and are removed when their day is rebuilt.
 // The mutex of a task's results is held while it writes a bundle.
 //
 // # Copies

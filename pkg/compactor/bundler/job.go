@@ -32,7 +32,7 @@ type job struct {
 	bundles []skipstore.ListedBundle
 	copies  []skipstore.ListedBundle
 	// unbuilt is set by run.
-	unbuilt counts
+	unbuilt int
 }
 
 func (j *job) add(b *skipstore.ListedBundle) {
@@ -102,15 +102,13 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	for n := range needs {
-		j.unbuilt[n] = len(plan.unbuilt[n])
-	}
+	j.unbuilt = len(plan.unbuilt)
 	copied, err := j.readCopied(ctx, plan.refs)
 	if err != nil {
 		return nil, err
 	}
 	purgeCopiesAt, err := j.mergeCopies(ctx, copied)
-	if err != nil || j.unbuilt != (counts{}) || copied.damaged {
+	if err != nil || j.unbuilt > 0 || copied.damaged {
 		return nil, err
 	}
 	written, all, err := j.merge(ctx, plan.tasks)
@@ -159,8 +157,7 @@ func (j *job) readPlan(ctx context.Context) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan := j.newPlan(refs, surveyed)
-	return plan, j.findUnbuilt(ctx, plan)
+	return j.newPlan(refs, surveyed), nil
 }
 
 // merge runs tasks until the pass is out of time. It returns the new bundles, and reports whether all tasks have

@@ -8,9 +8,6 @@ import (
 	"logstore/pkg/compactor"
 )
 
-// counts are numbers of chunks by their need.
-type counts [needs]int
-
 // leftCounts has the chunks that wait for a skip index, by table. It is safe for concurrent use.
 type leftCounts struct {
 	mu     sync.Mutex
@@ -18,7 +15,7 @@ type leftCounts struct {
 }
 
 type leftInTable struct {
-	counts counts
+	chunks int
 	// countedAt is the key of the note that the table had when it was counted, which depends on its index files and
 	// bundles. It is empty if the table has to be counted again.
 	countedAt string
@@ -31,16 +28,15 @@ func (s *Bundler) Left() compactor.SkipIndexesLeft {
 	defer s.left.mu.Unlock()
 	left := compactor.SkipIndexesLeft{}
 	for _, t := range s.left.tables {
-		left.Missing += t.counts[needMissing]
-		left.Outdated += t.counts[needOutdated]
+		left.Missing += t.chunks
 	}
 	return left
 }
 
-func (l *leftCounts) of(table string) counts {
+func (l *leftCounts) of(table string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.tables[table].counts
+	return l.tables[table].chunks
 }
 
 // waits reports whether a table has not changed since chunks were found in it that need a skip index.
@@ -50,18 +46,18 @@ func (l *leftCounts) waits(t *pastTable) bool {
 	return l.tables[t.Name].countedAt == t.noteKey(t.hash)
 }
 
-// set replaces the counts of a table.
-func (l *leftCounts) set(t *pastTable, found counts) {
+// set replaces the count of a table.
+func (l *leftCounts) set(t *pastTable, found int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if found == (counts{}) {
+	if found == 0 {
 		delete(l.tables, t.Name)
 		return
 	}
 	if l.tables == nil {
 		l.tables = map[string]leftInTable{}
 	}
-	l.tables[t.Name] = leftInTable{counts: found, countedAt: t.noteKey(t.hash)}
+	l.tables[t.Name] = leftInTable{chunks: found, countedAt: t.noteKey(t.hash)}
 }
 
 // recount makes the next pass read a table again, even if no bundle is added to it.
@@ -69,8 +65,8 @@ func (l *leftCounts) recount(table string) {
 	l.update(table, func(t *leftInTable) { t.countedAt = "" })
 }
 
-func (l *leftCounts) subtract(table string, n need, chunks int) {
-	l.update(table, func(t *leftInTable) { t.counts[n] = max(0, t.counts[n]-chunks) })
+func (l *leftCounts) subtract(table string, chunks int) {
+	l.update(table, func(t *leftInTable) { t.chunks = max(0, t.chunks-chunks) })
 }
 
 func (l *leftCounts) update(table string, change func(*leftInTable)) {

@@ -26,16 +26,11 @@ func newMetrics(
 		Name: "logstore_compactor_skipindex_pending_tables",
 		Help: "Current number of index tables of past days whose skip indexes are not all built and merged yet.",
 	}, func() float64 { return float64(backlog.Len()) })
-	pending := func(reason string, count func() int) {
-		f.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "logstore_compactor_skipindex_pending_chunks",
-			Help: "Current number of chunks of past days whose skip index the compactor has yet to build, by reason: " +
-				"missing, outdated.",
-			ConstLabels: prometheus.Labels{"reason": reason},
-		}, func() float64 { return float64(count()) })
-	}
-	pending("missing", func() int { return left().Missing })
-	pending("outdated", func() int { return left().Outdated })
+	f.NewGaugeFunc(prometheus.GaugeOpts{
+		Name:        "logstore_compactor_skipindex_pending_chunks",
+		Help:        "Current number of chunks of past days whose skip index the compactor has yet to build.",
+		ConstLabels: prometheus.Labels{"reason": "missing"},
+	}, func() float64 { return float64(left().Missing) })
 	return &metrics{
 		chunks: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "logstore_compactor_skipindex_chunks_total",

@@ -25,9 +25,8 @@ type plan struct {
 	// refs are the tenant's chunks, sorted, and surveyed has the directories of the job's bundles.
 	refs     []model.ChunkRef
 	surveyed []skipstore.Surveyed
-	// missing are the chunks that no bundle of the current version has. unbuilt has the readable ones, by their need.
-	missing []model.ChunkRef
-	unbuilt [needs][]model.ChunkRef
+	// unbuilt are the readable chunks that no bundle of the current version has.
+	unbuilt []model.ChunkRef
 	tasks   []Task
 	// replaced has the bundles that own nothing, by ID, with the time from which they may be removed.
 	replaced map[string]time.Time
@@ -64,7 +63,11 @@ func (c *candidate) isSmall() bool {
 func (j *job) newPlan(refs []model.ChunkRef, directories []skipstore.Surveyed) *plan {
 	p := &plan{refs: refs, surveyed: directories, replaced: map[string]time.Time{}, onlyIndexed: map[string]bool{}}
 	var candidates, rewritten, small []*candidate
-	candidates, p.missing = assignOwners(refs, j.bundles, directories)
+	candidates, p.unbuilt = assignOwners(refs, j.bundles, directories)
+	p.unbuilt = slices.DeleteFunc(p.unbuilt, func(ref model.ChunkRef) bool {
+		_, unreadable := j.unreadable.Load(ref)
+		return unreadable
+	})
 	generation := 0
 	for _, c := range candidates {
 		generation = max(generation, c.generation)
@@ -73,7 +76,7 @@ func (j *job) newPlan(refs []model.ChunkRef, directories []skipstore.Surveyed) *
 		misplaced := c.Table != j.t.Name || c.Shared != ""
 		purgeAt := later(j.changed.Add(quiet), c.ModTime.Add(unnamed))
 		switch {
-		case c.Keep == nil: // Queries may still read a bundle of an older version.
+		case c.Keep == nil: // The bundle is damaged, or of another version that a peer may read.
 			p.replaced[c.ID()] = j.began.Add(skipstore.BundleGrace)
 		case c.owned == 0:
 			p.replaced[c.ID()] = later(c.shadowedAt, c.ModTime).Add(skipstore.BundleGrace)

@@ -56,11 +56,9 @@ func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
 	}
 	_ = group.Wait() // The functions return nil.
 	outcomes := map[string]*outcome{}
-	var unbuilt counts
+	unbuilt := 0
 	for i, j := range jobs {
-		for n := range needs {
-			unbuilt[n] += j.unbuilt[n]
-		}
+		unbuilt += j.unbuilt
 		if results[i] != nil {
 			outcomes[j.tenant] = results[i]
 		}

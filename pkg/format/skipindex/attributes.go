@@ -171,9 +171,6 @@ func (b *Block) MayHaveAttribute(n *Probe) bool {
 func (a attributeProfile) mayHave(block *filter, n *Probe) bool {
 	f := *block
 	f.profile, f.chunk = a.profile, nil
-	if block.profile&flagRuneGrams == 0 {
-		f.profile = f.profile.upgraded(version5) // The decoder converts only the profiles of the directory.
-	}
 	if n.folded && f.profile&flagFolds != 0 {
 		return true
 	}

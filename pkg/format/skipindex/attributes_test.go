@@ -130,7 +130,7 @@ func TestAttributesGolden(t *testing.T) {
 	o.Metas, o.Blocks = o.Metas[:1], []Block{Build(s.input(), opts)}
 	golden(t, "testdata/attributes-no-arrays.hex", o.Append(nil))
 
-	o, _, err := Open(readHex(t, "testdata/attributes-version5.hex"), o.Ref)
+	o, _, err := Open(readHex(t, "testdata/attributes-version6.hex"), o.Ref)
 	require.NoError(t, err)
 	b := &o.Blocks[0]
 	require.True(t, b.MayContain(inAttribute(s.meta[3][3].Value)))

@@ -14,7 +14,8 @@ import (
 )
 
 // BundleVersion is the version of the bundles that BundleWriter writes. OpenBundle also accepts bundleVersion3, which
-// has no ID table, and bundleVersion2, which has no fields either.
+// has no ID table, and bundleVersion2, which has no fields either. Their directories tell a delete request whether
+// it must remove them, which it cannot do in a read-only bucket.
 const (
 	BundleVersion  = 4
 	bundleVersion3 = 3

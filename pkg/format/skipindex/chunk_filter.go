@@ -1,9 +1,8 @@
 package skipindex
 
-// The filter of a chunk has the numbers, the addresses and the samples of IDs of all its blocks. Up to version 5 it
-// also had the tails of IDs and the pairs, which the ID set has now (id_set.go). A search asks the filter first, and
-// tests the blocks only if it passes. Its false positives are independent of those of the blocks' filters, so its bits
-// also make those rarer.
+// The filter of a chunk has the numbers, the addresses and the samples of IDs of all its blocks. A search asks the
+// filter first, and tests the blocks only if it passes. Its false positives are independent of those of the blocks'
+// filters, so its bits also make those rarer.
 //
 // The filter of a block is built when the block is sealed, long before its chunk is complete. So Build keeps the upper
 // half of each of these keys with the Block, and the filter of the chunk depends only on these halves.

@@ -18,14 +18,8 @@ var ErrCorrupt = errors.New("corrupt skip index")
 // ErrForeign is returned for a valid skip index of another chunk.
 var ErrForeign = errors.New("skip index belongs to another chunk")
 
-// Version is the version that Append writes. Open also accepts the versions 3 to 5.
+// Version is the version that Append writes, and the only one that Open accepts.
 const Version = 6
-
-// version5 has no vocabulary, no rune grams.
-const version5 = 5
-
-// version4 has no fields, and no filter of it is known to be of verbatim lines.
-const version4 = 4
 
 const (
 	magic = "LSSC"
@@ -193,8 +187,6 @@ func (l *Layout) strip() int { return (l.Filters - l.Columns) / Zones }
 type rowSum struct {
 	columns int
 	sum     uint32
-	// mayBeUnique is set if the columns decide whether the block is Unique (earlier_duplicates.go).
-	mayBeUnique bool
 }
 
 // Bytes are the encoded parts of a skip index.
@@ -251,22 +243,14 @@ func (r *reader) head(o *ChunkIndex, tenant string) {
 }
 
 // filter decodes the fields of a filter. attach sets its bits.
-func (r *reader) filter(f *filter, version byte) {
-	if f.size = uint32(r.size(math.MaxInt32)); f.size == 0 {
-		return
-	}
-	if version != version3 {
-		f.profile = profile(r.Be64()).upgraded(version)
-		return
-	}
-	var ok bool
-	if f.profile, ok = profileVersion3(r.Byte(), r.Byte()); !ok {
-		r.Fail("bad filter")
+func (r *reader) filter(f *filter) {
+	if f.size = uint32(r.size(math.MaxInt32)); f.size > 0 {
+		f.profile = profile(r.Be64())
 	}
 }
 
 // rows decodes the rows of the blocks. It reuses sums and the slices of o.
-func (r *reader) rows(o *ChunkIndex, version byte, sums []rowSum) []rowSum {
+func (r *reader) rows(o *ChunkIndex, sums []rowSum) []rowSum {
 	count := r.Count(rowSize)
 	o.Metas, o.Blocks, sums = zeroed(o.Metas, count), zeroed(o.Blocks, count), zeroed(sums, count)
 	for i := range sums {
@@ -278,15 +262,12 @@ func (r *reader) rows(o *ChunkIndex, version byte, sums []rowSum) []rowSum {
 		b.MaxTime = b.MinTime + int64(span)
 		b.Entries = r.size(maxEntries)
 		b.LineBytes, b.MetaBytes = int64(r.size(math.MaxInt64)), int64(r.size(math.MaxInt64))
-		if b.Unique && version <= version5 && b.MetaBytes > 0 {
-			b.Unique, sums[i].mayBeUnique = false, true
-		}
 		p.Offset, p.Length, p.Size = r.size(math.MaxUint32), r.size(math.MaxUint32), r.size(math.MaxUint32)
 		p.Sum = r.Be32()
 		sums[i].columns = r.size(math.MaxInt32)
 		sums[i].sum = r.Be32()
-		r.filter(&b.filter, version)
-		if flags > maxFlags || flags > flagUnique && version <= version4 || b.MaxTime < b.MinTime || p.Offset+p.Length > o.Size {
+		r.filter(&b.filter)
+		if flags > maxFlags || b.MaxTime < b.MinTime || p.Offset+p.Length > o.Size {
 			r.Fail("bad row")
 		}
 	}

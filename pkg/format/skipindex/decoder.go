@@ -65,7 +65,7 @@ func (d *Decoder) OpenParts(b *Bytes, parts Parts, ref model.ChunkRef) (*ChunkIn
 
 // openHead decodes the front and the directory.
 func (d *Decoder) openHead(data []byte, ref model.ChunkRef) error {
-	directory, version, err := cutDirectory(data, magic, version3, Version)
+	directory, _, err := cutDirectory(data, magic, Version, Version)
 	if err != nil {
 		return err
 	}
@@ -79,13 +79,11 @@ func (d *Decoder) openHead(data []byte, ref model.ChunkRef) error {
 		return fmt.Errorf("%w: %s/%x/%x:%x:%x",
 			ErrForeign, o.Ref.Tenant, o.Ref.Fingerprint, o.Ref.From, o.Ref.Through, o.Ref.Checksum)
 	}
-	if version != version3 {
-		r.filter(&o.filter, version)
-	}
-	if version > version4 && r.fields(&d.fields) {
+	r.filter(&o.filter)
+	if r.fields(&d.fields) {
 		o.fields = &d.fields
 	}
-	d.sums = r.rows(o, version, d.sums)
+	d.sums = r.rows(o, d.sums)
 
 	if !r.Whole() {
 		return fmt.Errorf("%w: malformed table of contents", ErrCorrupt)
@@ -155,9 +153,6 @@ func (d *Decoder) attachColumns(rest []byte) error {
 		}
 		d.index.Blocks[i].columns, rest = rest[:row.columns:row.columns], rest[row.columns:]
 		d.index.Blocks[i].expandColumns()
-		if row.mayBeUnique {
-			d.index.Blocks[i].Unique = d.index.Blocks[i].tiesHaveOneLevel()
-		}
 	}
 	return nil
 }

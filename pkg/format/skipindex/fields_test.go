@@ -2,7 +2,6 @@ package skipindex
 
 import (
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -94,22 +93,21 @@ func requireFields(t *testing.T, o *ChunkIndex) {
 	}
 }
 
-// TestFields reads fields from each form of a skip index, and from the bytes that version 5 has written.
+// TestFields reads fields from each form of a skip index.
 func TestFields(t *testing.T) {
 	o := withFields(1 << 20)
 	requireFields(t, o)
-	for _, data := range [][]byte{o.Append(nil), readHex(t, "testdata/fields-version5.hex")} {
-		opened, _, err := Open(data, o.Ref)
-		require.NoError(t, err)
-		requireFields(t, opened)
-		requireFields(t, recordOf(opened).Object())
-		require.Equal(t, opened.Append(nil), recordOf(opened).Object().Append(nil))
-		for i := range data {
-			bad := slices.Clone(data)
-			bad[i] ^= 0x10
-			_, _, err := Open(bad, o.Ref)
-			require.Error(t, err, "byte %d", i)
-		}
+	data := o.Append(nil)
+	opened, _, err := Open(data, o.Ref)
+	require.NoError(t, err)
+	requireFields(t, opened)
+	requireFields(t, recordOf(opened).Object())
+	require.Equal(t, opened.Append(nil), recordOf(opened).Object().Append(nil))
+	for i := range data {
+		bad := slices.Clone(data)
+		bad[i] ^= 0x10
+		_, _, err := Open(bad, o.Ref)
+		require.Error(t, err, "byte %d", i)
 	}
 }
 
@@ -221,46 +219,19 @@ func TestVerbatim(t *testing.T) {
 	require.False(t, b.MayContain([]Predicate{{MetadataName("node")}}))
 }
 
-// TestEarlierVersions opens the skip indexes, bundles and shared objects that were written without fields.
+// TestEarlierVersions opens the bundles of the releases up to 0.7.0. They list their chunks, for delete requests, but
+// their skip indexes are refused.
 func TestEarlierVersions(t *testing.T) {
-	data := readHex(t, "testdata/pack-version2.hex")
-	bundle, err := OpenBundle(data[strings.Index(string(data), bundleMagic):], "acme")
-	require.NoError(t, err)
-	require.Equal(t, len(data), bundle.Size())
-	ref := testObject().Ref
-	require.Equal(t, readHex(t, "testdata/golden-version4.hex"), bundle.Object(data, ref))
-	o, _, err := Open(bundle.Object(data, ref), ref)
-	require.NoError(t, err)
-	b := &o.Blocks[0]
-	_, presence := b.Field(JSON, "other")
-	require.Equal(t, Unknown, presence)
-	require.True(t, recordOf(o).Unparsed())
-	require.False(t, b.MayContain([]Predicate{{Text(" quetzal ", false)}}))
-	require.True(t, b.MayContain([]Predicate{{Verbatim(" quetzal ")}, {MetadataName("pod")}}))
-
-	long := profile(100 << shiftLongestNumber).upgraded(version4)
-	require.True(t, long&flagVerbatim == 0 && exceeds(long.longestNumber(), 99))
-
-	contents, err := hex.DecodeString("4c5353480102" + "0161040a003c00" + "0162020c003c00")
-	require.NoError(t, err)
-	sections, err := OpenShared(binary.BigEndian.AppendUint32(contents, sumOf(contents)), int64(len(contents)+4+2*60))
-	require.NoError(t, err)
-	require.Equal(t, BundleLayout{Middle: ByteRange{0, 60}}, sections[1].BundleLayout)
-}
-
-// TestVersion5 opens the skip index and the bundle that the releases 0.5.0 to 0.7.0 write.
-func TestVersion5(t *testing.T) {
-	data := readHex(t, "testdata/pack-version3.hex")
-	bundle, err := OpenBundle(data[strings.Index(string(data), bundleMagic):], "acme")
-	require.NoError(t, err)
-	require.Equal(t, len(data), bundle.Size())
-	ref := testObject().Ref
-	require.Equal(t, readHex(t, "testdata/golden-version5.hex"), bundle.Object(data, ref))
-	o, _, err := Open(bundle.Object(data, ref), ref)
-	require.NoError(t, err)
-	b := &recordOf(o).Object().Blocks[0]
-	require.False(t, b.MayContain([]Predicate{{Text(" quetzal ", false)}}))
-	require.True(t, b.MayContain([]Predicate{{Text("connection refused", false)}}))
+	for _, file := range []string{"testdata/pack-version2.hex", "testdata/pack-version3.hex"} {
+		data := readHex(t, file)
+		bundle, err := OpenBundle(data[strings.Index(string(data), bundleMagic):], "acme")
+		require.NoError(t, err)
+		require.Equal(t, len(data), bundle.Size())
+		ref := testObject().Ref
+		require.Contains(t, bundle.Refs(), ref)
+		_, _, err = Open(bundle.Object(data, ref), ref)
+		require.ErrorContains(t, err, "format version")
+	}
 }
 
 // FuzzFields checks that a damaged catalogue and damaged columns with valid checksums cause no panic.

@@ -112,8 +112,6 @@ func (f *filter) has(n *Probe) bool {
 	switch {
 	case n.folded && f.profile&flagFolds != 0, n.verbatim && f.profile&flagVerbatim == 0:
 		return true
-	case f.profile&flagVersion3 != 0:
-		return f.hasAll(n.version3)
 	case !f.hasAll(n.terms):
 		return false
 	}
@@ -169,9 +167,6 @@ func (f *filter) hasAll(terms []term) bool {
 func (f *filter) hasTerm(t term) bool { return f.hasKey(t) && (f.chunk == nil || f.chunk.hasKey(t)) }
 
 func (f *filter) hasKey(t term) bool {
-	if t.runeGram && f.profile&flagRuneGrams == 0 {
-		return true
-	}
 	probes := f.profile.probes(t.kind)
 	if probes == omitted || probes == absent {
 		return probes == omitted
@@ -180,13 +175,7 @@ func (f *filter) hasKey(t term) bool {
 		t.key = chunkKey(uint32(t.key >> 32))
 	}
 	table := f.zone(zoneOf(t.key))
-	switch {
-	case table == nil:
-		return true
-	case f.profile&flagVersion3 != 0:
-		return probeVersion3(table, t.key, probes)
-	}
-	return probe(table, t.key, probes)
+	return table == nil || probe(table, t.key, probes)
 }
 
 // probeFactor leads from one probe of a key to the next. Double hashing would add to the false positives of small

@@ -1,7 +1,6 @@
 package skipindex
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -192,27 +191,6 @@ func FuzzIDs(f *testing.F) {
 		directory := &Bundle{rows: b.rows, idLayout: IDLayout{PageSize: len(data)}}
 		directory.decodeIDTable(data)
 	})
-}
-
-// TestVersionsWithoutIDTable reads a bundle and a table of contents as release 0.7.0 has written them.
-func TestVersionsWithoutIDTable(t *testing.T) {
-	data := readHex(t, "testdata/pack-version3.hex")
-	columns, _, _ := bytes.Cut(data, []byte(bundleMagic))
-	directory, err := OpenBundle(data[len(columns):], "acme")
-	require.NoError(t, err)
-	require.Len(t, data, directory.Size())
-	require.Equal(t, 3, directory.Len())
-	for _, ref := range directory.Refs() {
-		_, _, err := Open(directory.Object(data, ref), ref)
-		require.NoError(t, err)
-		verdicts := maps.Collect(directory.Judge([]model.ChunkRef{ref}, IDSearch{{}}, nil))
-		require.Equal(t, map[int]Verdict{0: {}}, verdicts)
-	}
-
-	contents := (&idSetEncoder{out: []byte("LSSH\x02\x01" + "\x01a\x04\x0a\x00\x3e\x00\x00")}).finish()
-	sections, err := OpenShared(contents, int64(len(contents)+0x3e))
-	require.NoError(t, err)
-	require.Equal(t, BundleLayout{Middle: ByteRange{0, 0x3e}}, sections[0].BundleLayout)
 }
 
 func TestJudgeFindsTheChunksThatBothListsHave(t *testing.T) {

@@ -227,43 +227,37 @@ func readHex(t *testing.T, file string) []byte {
 	return data
 }
 
-// linesOfFixtures are in each of the four blocks of testdata/ids-version*.hex.
+// linesOfFixtures are in each of the four blocks of testdata/ids-version6.hex.
 var linesOfFixtures = []string{
 	"Connection refused by 10.1.22.133 port=54321, order 1674981729559 at 1674981729559714267",
 	"trace=501F539AB1707FC7234F14381F6A2C63 span_b553efe73d6a6827 id=3a8b4529-3275-46a5-ad70-8526b22fdfc0 dead",
 }
 
-// TestFixtures searches in the bytes that each version has written.
+// TestFixtures searches in the bytes that a release has written.
 func TestFixtures(t *testing.T) {
 	testshort.Skip(t)
 	lines := linesOfFixtures
 	golden(t, "testdata/ids-version6.hex", chunkOf(t, withChunkFilter, lines, lines, lines, lines).Append(nil))
-	for version := version3; version <= Version; version++ {
-		file := fmt.Sprintf("testdata/ids-version%d.hex", version)
-		o, _, err := Open(readHex(t, file), (&ChunkIndex{}).Ref)
-		require.NoError(t, err)
-		for _, line := range lines {
-			for from := range len(line) {
-				for to := from + 1; to <= len(line); to++ {
-					requireFound(t, o, recordOf(o), 1, line[from:to], false)
-				}
-				requireFound(t, o, recordOf(o), 1, strings.ToLower(line[from:]), true)
+	const file = "testdata/ids-version6.hex"
+	o, _, err := Open(readHex(t, file), (&ChunkIndex{}).Ref)
+	require.NoError(t, err)
+	for _, line := range lines {
+		for from := range len(line) {
+			for to := from + 1; to <= len(line); to++ {
+				requireFound(t, o, recordOf(o), 1, line[from:to], false)
 			}
+			requireFound(t, o, recordOf(o), 1, strings.ToLower(line[from:]), true)
 		}
-		for _, text := range []string{"Deadline", "d9dd50d8c564628976cb499245925dc1", "015fd636-861e-4714-9347-2e"} {
-			predicates := []Predicate{{Text(text, false)}}
-			zones := Wanted(predicates)
-			if version == version3 {
-				zones = Filters // as package skipstore reads them
-			}
-			record := OpenCached(AppendCached(nil, &o.Ref, o, zones, 0))
-			_, ok := record.CanSkip(predicates, 0, math.MaxInt64)
-			require.True(t, ok, "%s in %s", text, file)
-		}
-		lengths, ok := o.Blocks[3].Lengths(nil)
-		require.True(t, ok)
-		require.Equal(t, []uint64{uint64(len(lines[0])), uint64(len(lines[1]))}, lengths)
 	}
+	for _, text := range []string{"Deadline", "d9dd50d8c564628976cb499245925dc1", "015fd636-861e-4714-9347-2e"} {
+		predicates := []Predicate{{Text(text, false)}}
+		record := OpenCached(AppendCached(nil, &o.Ref, o, Wanted(predicates), 0))
+		_, ok := record.CanSkip(predicates, 0, math.MaxInt64)
+		require.True(t, ok, "%s in %s", text, file)
+	}
+	lengths, ok := o.Blocks[3].Lengths(nil)
+	require.True(t, ok)
+	require.Equal(t, []uint64{uint64(len(lines[0])), uint64(len(lines[1]))}, lengths)
 }
 
 // TestCoarseColumns checks that a block with little room keeps its timestamps in seconds.

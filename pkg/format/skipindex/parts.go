@@ -71,8 +71,7 @@ func Wanted(predicates []Predicate) (parts Parts) {
 	return parts
 }
 
-// wanted returns the zones of about count of the probe's most selective keys. The keys of version 3 may be in other
-// zones, so a reader takes all zones of such filters.
+// wanted returns the zones of about count of the probe's most selective keys.
 func (n *Probe) wanted(count int) Parts {
 	if n.metadata != nil && n.metadata.array != nil {
 		return Columns | n.metadata.array.present.wanted(1)

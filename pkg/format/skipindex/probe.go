@@ -14,8 +14,6 @@ type Probe struct {
 	fragments []fragment
 	// ids are hashes that are all required in the ID set of a chunk (id_set.go).
 	ids []uint32
-	// version3 replaces terms and fragments for a filter of that version.
-	version3 []term
 	// value is the value of a probe of Pair.
 	value string
 	// folded is set for text that is searched case-insensitively.
@@ -34,8 +32,6 @@ type Probe struct {
 type term struct {
 	key  uint64
 	kind kind
-	// runeGram is set for a key that only filters with flagRuneGrams have.
-	runeGram bool
 }
 
 // fragment is an ID or a number of a text that may be a part of a longer one in the line (ids.go).
@@ -66,7 +62,6 @@ func (n Probe) Blind() bool {
 func Text(text string, fold bool) Probe {
 	b := []byte(text)
 	p := probeBuilder{folded: fold}
-	var old rankedTerms
 	for from := 0; from < len(b); {
 		if class[b[from]]&classWord == 0 {
 			from++
@@ -77,7 +72,6 @@ func Text(text string, fold bool) Probe {
 			to++
 		}
 		p.word(b[from:to], from > 0, to < len(b))
-		wordVersion3(&old, b[from:to], from > 0, to < len(b), fold)
 		from = to
 	}
 	// The keys of longer prefixes of an address come later, and are more selective.
@@ -87,7 +81,7 @@ func Text(text string, fold bool) Probe {
 		p.found.add(rankID+min(len(address)-i, rankWord/2), kindAddress, key)
 	}
 	slices.SortStableFunc(p.fragments, func(x, y fragment) int { return cmp.Compare(y.length, x.length) })
-	return Probe{terms: p.found.sorted(), fragments: p.fragments, ids: p.ids, version3: old.sorted(), folded: fold}
+	return Probe{terms: p.found.sorted(), fragments: p.fragments, ids: p.ids, folded: fold}
 }
 
 // Ranks of terms. The lower the rank, the more selective is the term: most IDs are in a single line, and long words
@@ -102,13 +96,6 @@ const (
 )
 
 func wordRank(word []byte) int { return rankWord - min(len(word), rankWord/2-1) }
-
-func gramRank(gram uint32) int {
-	if isHexGram(gram) {
-		return rankHexGram
-	}
-	return rankGram
-}
 
 type rankedTerm struct {
 	term
@@ -149,9 +136,7 @@ func (p *probeBuilder) word(word []byte, begins, ends bool) {
 	})
 	eachHexGram(word, func(key uint64) { p.found.add(rankHexGram, kindGram, key) })
 	for part := range stableParts(word) {
-		eachRuneGramKey(part, func(key uint64) {
-			p.found = append(p.found, rankedTerm{term{key: key, kind: kindGram, runeGram: true}, rankRuneGram})
-		})
+		eachRuneGramKey(part, func(key uint64) { p.found.add(rankRuneGram, kindGram, key) })
 	}
 	eachNumber(word, func(from, to int) { p.number(word[from:to], begins || from > 0, ends || to < len(word)) })
 	digits, only := shape(word)
@@ -215,8 +200,7 @@ func phasesOf(text []byte, begins bool) (phases [][]uint64) {
 // Pair returns the probe for a pair of metadata.
 func Pair(name, value string) Probe {
 	key := pairKey(name, value)
-	p := Probe{terms: []term{{key: key, kind: kindPair}}, version3: []term{{key: key, kind: kindWord}}}
-	p.value = value
+	p := Probe{terms: []term{{key: key, kind: kindPair}}, value: value}
 	eachPairHash([]byte(value), key, func(hash uint32, _ []byte) { p.ids = append(p.ids, hash) })
 	return p
 }

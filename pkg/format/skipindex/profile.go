@@ -22,7 +22,7 @@ const (
 )
 
 // profile says how a filter is to be read. It has four bits for the probes of each kind, the lengths of the longest ID
-// and of the longest number, and four flags.
+// and of the longest number, and three flags.
 type profile uint64
 
 const (
@@ -38,14 +38,12 @@ const (
 	// maxNumber is the same for the length of a number, which has two bits less.
 	maxNumber = 1<<5 - 1
 
-	// flagRuneGrams is set if the grams include those of letters beyond ASCII (rune_grams.go).
+	// flagRuneGrams is always set. Without it, release 0.15.0 would not use the grams of rune_grams.go.
 	flagRuneGrams profile = 1 << 60
 	// flagVerbatim is set if all lines are verbatim (verbatim.go).
 	flagVerbatim profile = 1 << 61
 	// flagFolds is set if lines have characters beyond ASCII that case folding maps to ASCII letters.
 	flagFolds profile = 1 << 62
-	// flagVersion3 is set if the filter has the keys of version 3 (version3.go).
-	flagVersion3 profile = 1 << 63
 )
 
 func (p profile) probes(k kind) byte { return byte(p>>(4*k)) & 15 }
@@ -60,22 +58,6 @@ func (p profile) longestNumber() int {
 		return n
 	}
 	return maxLength
-}
-
-// upgraded converts a profile of an earlier version. The length of the longest number had the bit of flagRuneGrams up
-// to version 5, and also that of flagVerbatim in version 4.
-func (p profile) upgraded(version byte) profile {
-	var taken profile
-	switch version {
-	case version4:
-		taken = flagRuneGrams | flagVerbatim
-	case version5:
-		taken = flagRuneGrams
-	}
-	if p&taken == 0 {
-		return p
-	}
-	return p&^taken | maxNumber<<shiftLongestNumber
 }
 
 // newProfile returns a profile in which all kinds are omitted.

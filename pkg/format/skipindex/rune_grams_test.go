@@ -99,15 +99,3 @@ func TestRunesThatFoldDifferentlyRuleOutNoLine(t *testing.T) {
 	require.GreaterOrEqual(t, pairs, 2*58)
 	require.Empty(t, RunsOf("\u1fd3", true), "its partner is too short for a run")
 }
-
-// A long number sets the bit of a profile of version 5 that now promises rune grams.
-func TestFiltersOfVersion5HaveNoRuneGrams(t *testing.T) {
-	b := filterOfLines("plain words")
-	for _, longestNumber := range []profile{8, 40} {
-		old := b.filter.profile&^(63<<shiftLongestNumber) | longestNumber<<shiftLongestNumber
-		b.filter.profile = old.upgraded(version5)
-		require.True(t, b.MayContain([]Predicate{{Text("переполнение", false)}}))
-		require.False(t, b.MayContain([]Predicate{{Text("overflow", false)}}))
-		require.GreaterOrEqual(t, b.filter.profile.longestNumber(), int(longestNumber))
-	}
-}

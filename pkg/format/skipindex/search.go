@@ -14,7 +14,6 @@ func (n Probe) And(other Probe) Probe {
 		terms:     slices.Concat(n.terms, other.terms),
 		fragments: slices.Concat(n.fragments, other.fragments),
 		ids:       slices.Concat(n.ids, other.ids),
-		version3:  slices.Concat(n.version3, other.version3),
 		folded:    n.folded || other.folded,
 		verbatim:  n.verbatim || other.verbatim,
 	}

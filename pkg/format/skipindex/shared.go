@@ -10,13 +10,8 @@ import (
 	"logstore/internal/decbuf"
 )
 
-// sharedFront is the magic number and the version of a shared object. The bundles of version 2 have no ID table, and
-// those of version 1 no fields either.
-const (
-	sharedFront         = "LSSH\x03"
-	sharedFrontVersion2 = "LSSH\x02"
-	sharedFrontVersion1 = "LSSH\x01"
-)
+// sharedFront is the magic number and the version of a shared object.
+const sharedFront = "LSSH\x03"
 
 // sectionRowSize is the minimum size of a row in a table of contents: a tenant, two times and three lengths.
 const sectionRowSize = 6
@@ -61,8 +56,7 @@ func EncodeShared(bundles []*BundleWriter) (data []byte, contentsSize int) {
 func OpenShared(contents []byte, size int64) ([]Section, error) {
 	end := len(contents) - 4
 	front := string(contents[:min(len(sharedFront), max(end, 0))])
-	if front != sharedFront && front != sharedFrontVersion2 && front != sharedFrontVersion1 ||
-		sumOf(contents[:end]) != binary.BigEndian.Uint32(contents[end:]) {
+	if front != sharedFront || sumOf(contents[:end]) != binary.BigEndian.Uint32(contents[end:]) {
 		return nil, fmt.Errorf("%w: a multi-tenant skip index bundle has an unknown version or a bad checksum",
 			ErrCorrupt)
 	}
@@ -79,14 +73,10 @@ func OpenShared(contents []byte, size int64) ([]Section, error) {
 		s.Bytes.From = int(at)
 		at += int64(s.Middle.To + r.size(math.MaxInt32/4))
 		s.Bytes.To = int(at)
-		if front != sharedFrontVersion1 {
-			s.Fields = r.size(uint64(s.Middle.From))
-		}
-		if front == sharedFront {
-			s.IDs.Directory = r.size(uint64(s.Middle.Len()))
-			s.IDs.PageBits = r.size(maxPageBits)
-			s.IDs.PageSize = r.size(uint64(s.Bytes.Len()-s.Middle.To) >> s.IDs.PageBits)
-		}
+		s.Fields = r.size(uint64(s.Middle.From))
+		s.IDs.Directory = r.size(uint64(s.Middle.Len()))
+		s.IDs.PageBits = r.size(maxPageBits)
+		s.IDs.PageSize = r.size(uint64(s.Bytes.Len()-s.Middle.To) >> s.IDs.PageBits)
 		valid = valid && s.IDs.Valid() && (i == 0 || sections[i-1].Tenant < s.Tenant)
 	}
 	if !r.Whole() || !valid || at != size || size > math.MaxInt32 {

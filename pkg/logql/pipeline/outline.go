@@ -15,11 +15,9 @@ type outline string
 // outline or other fields.
 const outlineVersion = "4"
 
-// olderVersions have wrong statuses for misreadLines. The versions before 3 also do not mark all irregular lines, and
-// lack most requests in the pairs of such lines: version 2 knows no full-width punctuation, and version 1 marks no
-// line. Their outlines are used all the same: without them, each count of errors would read all lines that were stored
-// with them.
-var olderVersions = []string{"3", "2", "1"}
+// olderVersion has wrong statuses for misreadLines. Its outlines are used all the same: nothing rebuilds them, so each
+// count of errors would otherwise read all lines that the releases 0.8.0 to 0.14.0 have stored.
+const olderVersion = "3"
 
 // smallLetter is the bit in which the letter of a regular line differs from that of an irregular one.
 const smallLetter = 'a' - 'A'
@@ -94,11 +92,9 @@ type blockOutline struct {
 func outlineOf(b *skipindex.Block) (out blockOutline) {
 	var c column.Column
 	encoded := b.Outlines(outlineVersion)
-	marked := encoded != nil
-	isCurrent := marked
-	for i := 0; encoded == nil && i < len(olderVersions); i++ {
-		encoded = b.Outlines(olderVersions[i])
-		marked = i == 0
+	isCurrent := encoded != nil
+	if !isCurrent {
+		encoded = b.Outlines(olderVersion)
 	}
 	if !c.DecodeValues(encoded) {
 		return blockOutline{}
@@ -110,14 +106,13 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 		out.json = out.json || o.is(logline.JSON)
 		out.logfmt = out.logfmt || o.is(logline.Logfmt)
 		out.text = out.text || o.is(logline.Text)
-		regular := o.is(logline.JSON) || (marked && o.isRegular())
+		regular := o.is(logline.JSON) || o.isRegular()
 		out.irregular = out.irregular || !regular
 		out.regularLogfmt = out.regularLogfmt || (regular && o.is(logline.Logfmt))
 		out.requests = out.requests || o.status() != ""
 		out.others = out.others || o.status() == ""
 	}
-	// Blocks with the oldest versions may have no keys of words in their filter, and would all be read.
-	if !isCurrent && marked && out.looksMisread(b.Entries) && b.MayContain(misreadLines) {
+	if !isCurrent && out.looksMisread(b.Entries) && b.MayContain(misreadLines) {
 		out.stale = true
 		out.requests = true
 		out.others = true
@@ -131,7 +126,7 @@ func mayJoinValues(b *skipindex.Block) bool {
 	return o.column == nil || o.irregular
 }
 
-// misreadLines holds for nearly each block with lines whose status is wrong in outlines up to version 3. Each text
+// misreadLines holds for nearly each block with lines whose status is wrong in outlines of version 3. Each text
 // costs a zone of the filters, so Squid's rarer codes are left out.
 var misreadLines = []skipindex.Predicate{{
 	skipindex.Text("Request finished HTTP/", false),

@@ -53,20 +53,9 @@ func TestStoredOutlines(t *testing.T) {
 	require.Equal(t, column, Outlines(b).Column)
 }
 
-func TestUnmarkedOutlines(t *testing.T) {
-	for version, line := range map[string]string{"1": "user=ann,took=5", "2": "user=ann，took=5"} {
-		t.Run("they give formats and statuses", func(t *testing.T) {
-			b, encoded := storedOutlines(t, version)
-			require.Equal(t, encoded, outlineOf(blockWithOutlines(b, version, encoded)).column)
-		})
-
-		t.Run("they do not vouch for the columns of logfmt", func(t *testing.T) {
-			block := blockWithOutlines(batchOfLines(line), version, column.AppendConstant(nil, "l", 1))
-			_, ok := storedAnswer(block, question{valueOfKey, "took"})
-			require.False(t, ok)
-			require.True(t, mayJoinValues(block))
-		})
-	}
+func TestOutlinesBeforeVersion3AreIgnored(t *testing.T) {
+	block := blockWithOutlines(batchOfLines("user=ann,took=5"), "2", column.AppendConstant(nil, "l", 1))
+	require.Nil(t, outlineOf(block).column)
 }
 
 func TestOlderOutlinesOfMisreadLines(t *testing.T) {

@@ -77,7 +77,7 @@ func TestColumnsOfOlderChunksAreFound(t *testing.T) {
 	r.store.SetNow(func() time.Time { return now })
 	without := DefaultConfig
 	without.FieldShare = 0
-	old, refs := r.putFields(without, "01d")
+	old, refs := r.putFields(without, BundleVersions+"01d")
 	require.False(t, r.hasColumns(refs, "f3"))
 
 	r.putFields(DefaultConfig, "feed")

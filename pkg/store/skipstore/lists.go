@@ -190,7 +190,10 @@ func (s *Store) renewList(ctx context.Context, g bundleGroup, l *bundleList) err
 	}
 	var found, copies []*bundleInfo
 	err := s.listDay(ctx, g, func(o objstore.ObjectInfo) {
-		if name, ok := ParseBundleKey(o.Key); ok && o.Size <= math.MaxInt32 && name.fits(o.Size) {
+		name, ok := ParseBundleKey(o.Key)
+		// A state begins with the versions in a fixed number of digits, so states sort as their versions do.
+		ok = ok && name.State >= BundleVersions
+		if ok && o.Size <= math.MaxInt32 && name.fits(o.Size) {
 			found = append(found, newBundleInfo(&ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime}))
 		} else if ok && name.fitsCopies(o.Size) {
 			copies = append(copies, newBundleInfo(&ListedBundle{BundleName: name, Size: o.Size}))

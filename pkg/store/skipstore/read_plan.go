@@ -3,7 +3,6 @@ package skipstore
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"logstore/internal/mapped"
@@ -131,7 +130,7 @@ func (s *Store) newReadPlan(
 	})
 	pins.Release()
 	fewFilters := plan.directory != nil && plan.directory.FilterBytes() <= smallFilters*len(missing)
-	if plan.want.Zones() > 0 && (p.roomy && fewFilters || strings.HasPrefix(p.State, stateOfVersion3)) {
+	if plan.want.Zones() > 0 && p.roomy && fewFilters {
 		plan.want |= skipindex.Filters
 	}
 
@@ -166,9 +165,6 @@ func includeNeighbours(runs []*bundleRun, directory *skipindex.Bundle) {
 		run.refs = rows[from:to]
 	}
 }
-
-// stateOfVersion3 begins the state of bundles with skip indexes of version 3, whose keys are in other zones.
-const stateOfVersion3 = "03"
 
 // smallFilters is the size of a bundle's filters, for each wanted chunk, up to which a search reads all zones. These
 // bytes cost less than decoding and caching each skip index again for the next search.

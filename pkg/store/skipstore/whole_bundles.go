@@ -66,15 +66,6 @@ func (b *ListedBundle) readMiddle(ctx context.Context, in objstore.Bucket) ([]by
 	return b.readAnyMiddle(ctx, in)
 }
 
-// readOutdatedMiddle returns the middle of a bundle of an earlier version that queries still use, and otherwise nil.
-func (b *ListedBundle) readOutdatedMiddle(ctx context.Context, in objstore.Bucket) ([]byte, error) {
-	// A state begins with the versions in a fixed number of digits, so states sort as their versions do.
-	if b.State < stateOfVersion3 || b.State >= BundleVersions {
-		return nil, nil
-	}
-	return b.readAnyMiddle(ctx, in)
-}
-
 // readAnyMiddle is readMiddle for a bundle of any version.
 func (b *ListedBundle) readAnyMiddle(ctx context.Context, in objstore.Bucket) ([]byte, error) {
 	if !b.fits(b.Size) {
@@ -115,23 +106,9 @@ func (b *ListedBundle) Read(ctx context.Context, in objstore.Bucket) ([]byte, *s
 // ReadDirectories reads the directories of bundles concurrently. The directory of a bundle is nil if the bundle is
 // missing, damaged or of another version. Shared objects must have been replaced by ExpandShared.
 func ReadDirectories(ctx context.Context, in objstore.Bucket, bundles []ListedBundle) ([]*skipindex.Bundle, error) {
-	return readDirectories(ctx, in, bundles, (*ListedBundle).readMiddle)
-}
-
-// ReadOutdatedDirectories is ReadDirectories for the bundles of earlier versions that queries still use.
-func ReadOutdatedDirectories(
-	ctx context.Context, in objstore.Bucket, bundles []ListedBundle,
-) ([]*skipindex.Bundle, error) {
-	return readDirectories(ctx, in, bundles, (*ListedBundle).readOutdatedMiddle)
-}
-
-func readDirectories(
-	ctx context.Context, in objstore.Bucket, bundles []ListedBundle,
-	readMiddle func(*ListedBundle, context.Context, objstore.Bucket) ([]byte, error),
-) ([]*skipindex.Bundle, error) {
 	directories := make([]*skipindex.Bundle, len(bundles))
 	err := readEach(ctx, len(bundles), func(ctx context.Context, i int) error {
-		middle, err := readMiddle(&bundles[i], ctx, in)
+		middle, err := bundles[i].readMiddle(ctx, in)
 		directories[i] = bundles[i].directoryOf(middle)
 		return err
 	})
