@@ -11,7 +11,7 @@ import { Section } from './section';
 interface Table { name: string; day: string; store: string; files: number; compacted: boolean; tenants: string[] | null }
 export interface Storage { object_store: string; tables: Table[] | null; facts: [string, string][] | null; unsettled?: string[]; unshared?: string[] }
 interface Delete { request_id: string; query: string; start_time: number; end_time: number; status: string; created_at: number; hidden_lines?: number }
-export interface Compactor { owner: boolean; last_run: string; last_success: string; last_error?: string; tables: number; pending_files: number; damaged_objects?: string[]; chunks_marked: Record<string, number> | null; chunks_deleted: Record<string, number> | null; chunks_restored?: number; skip_indexes_left?: { missing: number; outdated: number }; retention?: Retention }
+export interface Compactor { owner: boolean; last_run: string; last_success: string; last_error?: string; tables: number; pending_files: number; damaged_objects?: string[]; chunks_marked: Record<string, number> | null; chunks_deleted: Record<string, number> | null; chunks_restored?: number; skip_indexes_left?: { missing: number }; retention?: Retention }
 
 export const useStorage = () => usePoll((s) => json<Storage>('/logstore/api/v1/storage', {}, s), 30000);
 export const useCompactor = () => usePoll((s) => orNone<Compactor | null>(json<Compactor>('/compactor/status', {}, s), null), 10000);
@@ -34,7 +34,7 @@ function CompactorFacts({ s, members }: { s: Compactor; members: number }) {
       {s.last_error && <Notice kind="bad"><strong>The last run failed.</strong> {s.last_error}{never(s.last_success) ? '' : ` Last success: ${ago(s.last_success)}.`}</Notice>}
       {!!s.damaged_objects?.length && <Notice kind="odd"><strong>Damaged objects were quarantined:</strong> {s.damaged_objects.join(', ')}</Notice>}
       {s.retention?.in_force && <dl class="facts"><div><dt>Current retention</dt><dd>{inForce(s.retention.in_force)}</dd></div></dl>}
-      {s.skip_indexes_left && <dl class="facts"><div><dt>Skip indexes to build</dt><dd>{count(s.skip_indexes_left.missing)} missing, {count(s.skip_indexes_left.outdated)} outdated</dd></div></dl>}
+      {s.skip_indexes_left && <dl class="facts"><div><dt>Skip indexes to build</dt><dd>{count(s.skip_indexes_left.missing)}</dd></div></dl>}
       {!never(s.last_run) && (
         <dl class="facts">
           <div><dt>Last run</dt><dd>{ago(s.last_run)}, {count(s.tables)} index {s.tables === 1 ? 'table' : 'tables'}</dd></div>
