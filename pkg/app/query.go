@@ -63,7 +63,7 @@ func (a *App) newQuerier() error {
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{
 		PeerSizes: a.peerSizes,
 		Sources:   a.hideDeleted(read), Limits: a.limits, Logger: logger, Registerer: a.registry,
-		Changes: a.cacheVersions(written), Surveys: surveys, Generation: a.requests.Generation, NoRetention: a.deletes == nil,
+		Changes: a.cacheVersions(written), Surveys: surveys, Generation: a.requests.Generation,
 		Horizon: a.notices.Horizon,
 		Caches: querier.Caches{
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,

@@ -16,12 +16,8 @@ func (q *Querier) hidden(ids []string) []byte {
 	for _, id := range ids {
 		b = decbuf.AppendString(b, id)
 		b = decbuf.AppendString(b, q.deps.Limits.For(id).DeletionMode)
-		if q.deps.Generation == nil {
-			continue
-		}
-		// Without retention, the keys of earlier releases have no generation.
-		if generation := q.deps.Generation(id); generation != "" || !q.deps.NoRetention {
-			b = decbuf.AppendString(b, generation)
+		if q.deps.Generation != nil {
+			b = decbuf.AppendString(b, q.deps.Generation(id))
 		}
 	}
 	return b
@@ -47,11 +43,7 @@ func (q *Querier) partKey(ids []string, p engine.Request) string {
 	if p != nil {
 		query = p.Common()
 	}
-	key := logql.Meaning + q.cacheKey(ids) + levelsKey(ids, &query.Levels)
-	if metric, ok := p.(engine.MetricRequest); ok && metric.Samples {
-		return "samples " + key // A member that ignores the request for samples would answer with quantiles.
-	}
-	return key
+	return logql.Meaning + q.cacheKey(ids) + levelsKey(ids, &query.Levels)
 }
 
 // readsClock reports whether the answer to an expression may be another one later, from the same data. Of a log query

@@ -101,10 +101,8 @@ type Deps struct {
 	// Generation returns a text that is another after each change of the tenant's delete requests; nil means there are
 	// none.
 	Generation func(tenant string) string
-	// NoRetention is set if compactor.retention_enabled is not.
-	NoRetention bool
-	Caches      Caches
-	Peers       Peers
+	Caches     Caches
+	Peers      Peers
 	// PeerSizes returns the sizes of the chunks whose skip indexes other members have in memory. It may be nil.
 	PeerSizes func(ctx context.Context, q SizeQuestion) ChunkSizes
 	// Others returns what ServeRunning of each other member answers that is up; nil means that there never are any.

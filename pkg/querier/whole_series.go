@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -76,19 +75,7 @@ func (r *request) checkDivision(
 		return nil, err
 	}
 
-	var mixed []string
-	for _, name := range names {
-		found := reported.MayBeMixed(name)
-		if reported == nil { // A member of an earlier release has run a part.
-			found, err = r.mayBeMetadata(ctx, name, sel, cut)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if found {
-			mixed = append(mixed, name)
-		}
-	}
+	mixed := slices.DeleteFunc(names, func(name string) bool { return !reported.MayBeMixed(name) })
 	if len(mixed) == 0 {
 		return nil, nil
 	}
@@ -142,28 +129,4 @@ func (r *request) streamsOf(ctx context.Context, sel logql.Selection) ([]labels.
 		}
 	}
 	return streams, err
-}
-
-// mayBeMetadata reports whether structured metadata may set a label of some selected line.
-func (r *request) mayBeMetadata(ctx context.Context, name string, sel logql.Selection, cut division) (bool, error) {
-	if isReplaceable(name) || !canFilterBy(name) {
-		return true, nil
-	}
-	query := engine.Query{
-		Expr:   linesWithMetadata(sel.Matchers, name),
-		Start:  sel.Interval.Start,
-		End:    sel.Interval.End,
-		Levels: r.query.Levels,
-	}
-	var found atomic.Bool
-	take := func(_ int, res engine.Result) error {
-		if entriesOf(res.Value) > 0 {
-			found.Store(true)
-		}
-		r.engine.Budget.Refund(res.Stats.BytesProcessed)
-		Warn(ctx, res.Warnings...)
-		return nil
-	}
-	err := r.execParts(ctx, engine.LogRequest{Query: query, Limit: 1}, r.engine, cut, take)
-	return found.Load(), err
 }

@@ -137,7 +137,7 @@ func TestPartsAggregateTheirSeries(t *testing.T) {
 func TestPartsReportTheirNames(t *testing.T) {
 	for name, c := range map[string]struct {
 		metadata string
-		// silent peers report no names, like those of release 0.10.0.
+		// silent peers report no names, so each name counts as mixed.
 		silent bool
 		// once is set if each peer runs one part. listings counts the lists of all streams.
 		once     bool
@@ -145,7 +145,7 @@ func TestPartsReportTheirNames(t *testing.T) {
 	}{
 		"other metadata":                {"trace_id", false, true, 0},
 		"the label as metadata":         {"status", false, false, 2},
-		"other metadata, silent":        {"trace_id", true, false, 1},
+		"other metadata, silent":        {"trace_id", true, false, 2},
 		"the label as metadata, silent": {"status", true, false, 2},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -130,7 +130,6 @@ func (a *memTracker) stats(started time.Time) Stats {
 		PostFilterLines: a.passed.Load(), MetadataBytesProcessed: a.pairs.Load(),
 		BlocksSkipped: a.skipped.Load(), BlocksDescribed: a.described.Load() + a.counted.Load(), BlocksColumnar: a.columnar.Load(),
 		EntriesReturned: a.returned, Parts: a.parts.Parts, ExecTime: time.Since(started),
-		RunsOfOwnSeries: int64(boolToInt(!a.names.mayHave(fromMetadata))),
 	}
 }
 

@@ -139,8 +139,6 @@ type Stats struct {
 	Chunks  FetchStats
 	// BucketRequests and BucketBytes count all that the query asked of the bucket: index, skip indexes and chunks.
 	BucketRequests, BucketBytes int64
-	// RunsOfOwnSeries counts the runs in which all series had the labels of their streams (series_names.go).
-	RunsOfOwnSeries int64
 	// BytesCountedBefore is the part of a peer's BytesProcessed that earlier pages of an export have counted.
 	BytesCountedBefore int64
 }
@@ -170,9 +168,9 @@ func (s *Stats) Fields() []*int64 {
 }
 
 // LaterFields returns the other numbers that add up, in a stable order. This list is closed, too, because members
-// find Result.Names behind it.
+// find Result.Names behind it. The third number is unused.
 func (s *Stats) LaterFields() []*int64 {
-	return []*int64{&s.BucketRequests, &s.BucketBytes, &s.RunsOfOwnSeries, &s.BytesCountedBefore}
+	return []*int64{&s.BucketRequests, &s.BucketBytes, new(int64), &s.BytesCountedBefore}
 }
 
 // Add adds the statistics of another part of the query; ExecTime is left to the caller.
