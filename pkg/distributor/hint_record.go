@@ -11,8 +11,7 @@ import (
 	"logstore/pkg/cluster/rpc"
 )
 
-// The versions of a record, which is its first byte; see FORMAT.md. A hint with one holder is written in the first
-// version, so that an earlier release can replay it.
+// The versions of a record, which is its first byte; see FORMAT.md. The first version is only read.
 const (
 	hintOneHolder = 1
 	hintHolders   = 2
@@ -48,18 +47,12 @@ func (rec *hintRecord) placement() completeness.Placement {
 
 // appendHint appends a record, whose streams are a message of rpc.EncodePush.
 func appendHint(b []byte, rec *hintRecord, message []byte) []byte {
-	version, limited := byte(hintHolders), byte(0)
-	if len(rec.holders) == 1 {
-		version = hintOneHolder
-	}
+	limited := byte(0)
 	if rec.limited {
 		limited = 1
 	}
-	b = binary.AppendUvarint(append(b, version), uint64(rec.at.UnixMilli()))
+	b = binary.AppendUvarint(append(b, hintHolders), uint64(rec.at.UnixMilli()))
 	b = decbuf.AppendString(append(b, limited), rec.tenant)
-	if version == hintOneHolder {
-		return append(decbuf.AppendString(b, rec.holders[0]), message...)
-	}
 	for _, list := range [][]string{rec.holders, rec.zones} {
 		b = binary.AppendUvarint(b, uint64(len(list)))
 		for _, name := range list {

@@ -155,10 +155,13 @@ func TestHintsFormat(t *testing.T) {
 		"00" + "08000000" + "01000000" + "04000000" + "40420f0000000000" + "40420f0000000000" + "80897a" + "046c696e65" + "02"
 	for golden, holders := range map[string][]string{
 		"01" + head + "066c6f6b692d31" + push:                                  {"loki-1"},
+		"02" + head + "01" + "066c6f6b692d31" + "00" + push:                    {"loki-1"},
 		"02" + head + "02" + "066c6f6b692d31" + "066c6f6b692d32" + "00" + push: {"loki-1", "loki-2"},
 	} {
 		rec := &hintRecord{at: time.UnixMilli(1_766_000_000_000), limited: true, tenant: "acme", holders: holders}
-		require.Equal(t, golden, hex.EncodeToString(appendHint(nil, rec, message)))
+		if isWritten := golden[:2] == "02"; isWritten {
+			require.Equal(t, golden, hex.EncodeToString(appendHint(nil, rec, message)))
+		}
 		b, err := hex.DecodeString(golden)
 		require.NoError(t, err)
 		got, err := readHint(b)
