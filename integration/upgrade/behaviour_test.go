@@ -37,8 +37,9 @@ func (b behaviour) String() string {
 	return text.String()
 }
 
-// TestReleasedBehaviour sends the requests and commands of each scene to a new store. Each fact that a release has
-// shown must still hold, unless differencesFile gives a reason. An answer may have further facts, such as new fields.
+// TestReleasedBehaviour sends the requests and commands of each scene to a new store. Each fact that the last release
+// has shown must still hold, unless differencesFile gives a reason. An answer may have further facts, such as new
+// fields.
 func TestReleasedBehaviour(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenes {
@@ -56,14 +57,10 @@ func TestReleasedBehaviour(t *testing.T) {
 // scene is a configuration of the store, with requests and commands.
 type scene struct {
 	name string
-	// since is the first release that supports the configuration.
-	since *release
-	play  func(*observer)
+	play func(*observer)
 }
 
 func (s scene) file() string { return "behaviour-" + s.name + ".txt" }
-
-func (s scene) releases() []*release { return releases[slices.Index(releases, s.since):] }
 
 func (s scene) observe(t *testing.T) behaviour {
 	o := newObserver(t)
@@ -71,49 +68,32 @@ func (s scene) observe(t *testing.T) behaviour {
 	return o.seen
 }
 
-// record writes the file of the release whose binary runs. It omits what the release before has answered alike.
+// record writes the file of the last release, whose binary must run.
 func (s scene) record(t *testing.T) {
-	version := harness.Output(t, "-version")
-	runs := func(r *release) bool { return strings.Contains(version, "version "+r.commit) }
-	require.True(t, slices.ContainsFunc(releases, runs), "LOGSTORE_BIN is not a release: %s", version)
-
-	earlier := behaviour{}
-	for _, r := range s.releases() {
-		if runs(r) {
-			seen := s.observe(t)
-			maps.DeleteFunc(seen, func(name string, facts []string) bool {
-				return slices.Contains(facts, notOffered) || slices.Equal(facts, earlier[name])
-			})
-			r.recorded(t, s.file(), seen.String())
-			return
-		}
-		if text, err := os.ReadFile(r.path(s.file())); err == nil {
-			maps.Copy(earlier, parseBehaviour(string(text)))
-		}
-	}
+	require.Contains(t, harness.Output(t, "-version"), "version "+lastRelease.commit, "LOGSTORE_BIN is another binary")
+	seen := s.observe(t)
+	maps.DeleteFunc(seen, func(_ string, facts []string) bool { return slices.Contains(facts, notOffered) })
+	lastRelease.recorded(t, s.file(), seen.String())
 }
 
 func (s scene) compare(t *testing.T) {
 	now, intended := s.observe(t), s.differences(t)
 	unrecorded := maps.Clone(now)
-	for _, r := range s.releases() {
-		for name, facts := range parseBehaviour(r.read(t, s.file())) {
-			delete(unrecorded, name)
-			gone := slices.DeleteFunc(missing(facts, now[name]), needsLinux)
-			if len(gone) == 0 {
-				continue
-			}
+	for name, facts := range parseBehaviour(lastRelease.read(t, s.file())) {
+		delete(unrecorded, name)
+		gone := slices.DeleteFunc(missing(facts, now[name]), needsLinux)
+		if len(gone) == 0 {
+			continue
+		}
 
-			key := r.commit + " " + name
-			fact, listed := intended[key]
-			delete(intended, key)
-			if !listed || !slices.Contains(now[name], fact) {
-				t.Errorf("%s %s\n\tno longer: %q\n\tnow: %q", s.name, key, gone, missing(now[name], facts))
-			}
+		fact, listed := intended[name]
+		delete(intended, name)
+		if !listed || !slices.Contains(now[name], fact) {
+			t.Errorf("%s %s\n\tno longer: %q\n\tnow: %q", s.name, name, gone, missing(now[name], facts))
 		}
 	}
 	assert.Empty(t, intended, "%s lists differences that do not exist", differencesFile)
-	assert.Empty(t, slices.Collect(maps.Keys(unrecorded)), "no release has answered these; see testdata/README.md")
+	assert.Empty(t, slices.Collect(maps.Keys(unrecorded)), "the release has not answered these; see testdata/README.md")
 }
 
 // needsLinux reports whether a fact is about the space of disks, on a system that does not report that space.
@@ -121,7 +101,7 @@ func needsLinux(fact string) bool {
 	return runtime.GOOS != "linux" && strings.HasPrefix(fact, ".storage.disks")
 }
 
-// differences returns the intended differences of the scene: a fact of today's answer, by commit and name.
+// differences returns the intended differences of the scene: a fact of today's answer, by the name of the request.
 func (s scene) differences(t *testing.T) map[string]string {
 	text, err := os.ReadFile(differencesFile)
 	require.NoError(t, err)

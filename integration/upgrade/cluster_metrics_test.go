@@ -26,19 +26,15 @@ func TestReleasedClusterMetrics(t *testing.T) {
 	const file = "cluster-metrics.txt"
 	c := harness.NewCluster(t, 3)
 
-	for _, r := range releases[slices.Index(releases, &release040bda7a):] {
-		t.Run(r.commit, func(t *testing.T) {
-			if *update {
-				r.record(t, file, exportedAfterReads(t, c))
-			}
-			gone := r.listed(t, file)
-			require.NotEmpty(t, gone)
-			for end := time.Now().Add(time.Minute); len(gone) > 0 && time.Now().Before(end); {
-				gone = missing(gone, exportedAfterReads(t, c))
-			}
-			require.Empty(t, gone, "metrics or label values that disappeared")
-		})
+	if *update {
+		lastRelease.record(t, file, exportedAfterReads(t, c))
 	}
+	gone := lastRelease.listed(t, file)
+	require.NotEmpty(t, gone)
+	for end := time.Now().Add(time.Minute); len(gone) > 0 && time.Now().Before(end); {
+		gone = missing(gone, exportedAfterReads(t, c))
+	}
+	require.Empty(t, gone, "metrics or label values that disappeared")
 }
 
 // exportedAfterReads pushes lines, asks each member about them, flushes, and returns what the members export.

@@ -143,10 +143,7 @@ func (j *copiedJobs) deleteSecret() {
 }
 
 func (j *copiedJobs) waitErased() {
-	wait := time.Minute
-	if j.Bin != "" {
-		wait += 2 * skipstore.BundleGrace // After retention, 0.9.0 removes the copies like a replaced bundle.
-	}
+	const wait = time.Minute
 	harness.Eventually(j.t, wait, "no object has the secret", func() bool {
 		time.Sleep(wait / 300) // Each look reads the whole bucket.
 		return len(j.holders(jobSecret)) == 0

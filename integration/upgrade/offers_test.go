@@ -34,15 +34,6 @@ func (r *release) record(t *testing.T, name string, list []string) {
 	r.recorded(t, name, text.String())
 }
 
-// inherited returns the lines that the releases before r have in a list of additions.
-func (r *release) inherited(t *testing.T, name string) (list []string) {
-	t.Helper()
-	for _, earlier := range releases[:slices.Index(releases, r)] {
-		list = append(list, earlier.listed(t, name)...)
-	}
-	return list
-}
-
 // missing returns the lines of old that are not in now.
 func missing(old, now []string) []string {
 	now = slices.Sorted(slices.Values(now))
@@ -52,7 +43,7 @@ func missing(old, now []string) []string {
 	})
 }
 
-// TestReleasedCommands checks that every command, flag and configuration key of a released version still exists.
+// TestReleasedCommands checks that every command, flag and configuration key of the last release still exists.
 func TestReleasedCommands(t *testing.T) {
 	t.Parallel()
 	var commands []string
@@ -77,54 +68,52 @@ func TestReleasedCommands(t *testing.T) {
 		}
 	}
 
-	forEachRelease(t, func(t *testing.T, r *release) {
-		for name, now := range map[string][]string{"commands.txt": commands, "keys.txt": keys} {
-			r.record(t, name, missing(now, r.inherited(t, name)))
-			assert.Empty(t, missing(r.listed(t, name), now), "these lines of %s disappeared", r.path(name))
-		}
-	})
+	r := lastRelease
+	for name, now := range map[string][]string{"commands.txt": commands, "keys.txt": keys} {
+		r.record(t, name, now)
+		assert.Empty(t, missing(r.listed(t, name), now), "these lines of %s disappeared", r.path(name))
+	}
 }
 
-// TestReleasedRoutes checks that every HTTP route and every metric of a released version still exists, and every value
+// TestReleasedRoutes checks that every HTTP route and every metric of the last release still exists, and every value
 // of the labels by which dashboards select series.
 func TestReleasedRoutes(t *testing.T) {
 	t.Parallel()
-	forEachRelease(t, func(t *testing.T, r *release) {
-		s := newStore(t, r)
-		for _, cache := range []string{"boltdb-shipper-cache", "tsdb-shipper-cache"} {
-			require.NoError(t, os.RemoveAll(filepath.Join(s.dir, cache))) // so that tables are downloaded, and counted
-		}
-		s.start()
-		variable := regexp.MustCompile(`{[a-z]*}`)
-		for _, route := range append(r.inherited(t, "routes.txt"), r.listed(t, "routes.txt")...) {
-			method, path, _ := strings.Cut(route, " ")
-			// Without credentials an existing route returns 401 and does nothing, or 200. Others return 404 or 405.
-			target := s.URL + variable.ReplaceAllString(path, "x")
-			status, _ := harness.Asked(t, http.DefaultClient, method, target, "", "", "")
-			assert.Contains(t, []int{http.StatusOK, http.StatusUnauthorized}, status, route)
-		}
+	r := lastRelease
+	s := newStore(t, r)
+	for _, cache := range []string{"boltdb-shipper-cache", "tsdb-shipper-cache"} {
+		require.NoError(t, os.RemoveAll(filepath.Join(s.dir, cache))) // so that tables are downloaded, and counted
+	}
+	s.start()
+	variable := regexp.MustCompile(`{[a-z]*}`)
+	for _, route := range r.listed(t, "routes.txt") {
+		method, path, _ := strings.Cut(route, " ")
+		// Without credentials an existing route returns 401 and does nothing, or 200. Others return 404 or 405.
+		target := s.URL + variable.ReplaceAllString(path, "x")
+		status, _ := harness.Asked(t, http.DefaultClient, method, target, "", "", "")
+		assert.Contains(t, []int{http.StatusOK, http.StatusUnauthorized}, status, route)
+	}
 
-		causeEvents(s)
-		if *update {
-			time.Sleep(10 * time.Second) // Periodic tasks have their first events meanwhile.
-			metrics, labels := exported(s)
-			r.record(t, "metrics.txt", metrics)
-			r.record(t, "labels.txt", labels)
-		}
-		want := append(r.listed(t, "metrics.txt"), r.listed(t, "labels.txt")...)
-		if runtime.GOOS != "linux" {
-			// Only Linux reports the resources of the process and the space of disks.
-			want = slices.DeleteFunc(want, func(line string) bool {
-				return strings.HasPrefix(line, "process_") || strings.HasPrefix(line, "logstore_disk_")
-			})
-		}
-		gone := want
-		for end := time.Now().Add(time.Minute); len(gone) > 0 && time.Now().Before(end); {
-			time.Sleep(200 * time.Millisecond)
-			gone = missing(want, slices.Concat(exported(s)))
-		}
-		require.Empty(t, gone, "metrics or label values that disappeared")
-	})
+	causeEvents(s)
+	if *update {
+		time.Sleep(10 * time.Second) // Periodic tasks have their first events meanwhile.
+		metrics, labels := exported(s)
+		r.record(t, "metrics.txt", metrics)
+		r.record(t, "labels.txt", labels)
+	}
+	want := append(r.listed(t, "metrics.txt"), r.listed(t, "labels.txt")...)
+	if runtime.GOOS != "linux" {
+		// Only Linux reports the resources of the process and the space of disks.
+		want = slices.DeleteFunc(want, func(line string) bool {
+			return strings.HasPrefix(line, "process_") || strings.HasPrefix(line, "logstore_disk_")
+		})
+	}
+	gone := want
+	for end := time.Now().Add(time.Minute); len(gone) > 0 && time.Now().Before(end); {
+		time.Sleep(200 * time.Millisecond)
+		gone = missing(want, slices.Concat(exported(s)))
+	}
+	require.Empty(t, gone, "metrics or label values that disappeared")
 }
 
 // causeEvents pushes, queries and flushes, because a metric with labels appears with its first event.

@@ -26,6 +26,9 @@ var releases = []*release{
 	&release6fdaa5e2, &release419f6c4b, &releaseCfb82018,
 }
 
+// lastRelease is the one whose commands, keys, routes, metrics and behaviour are recorded.
+var lastRelease = releases[len(releases)-1]
+
 // release is a released version, with the questions about the data that it left in testdata.
 type release struct {
 	commit string

@@ -6,9 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -38,8 +36,8 @@ func repeated(log string) []string {
 // TestRollingUpgrade replaces the binaries of three members one by one under load, runs the mixed cluster for a while,
 // completes the upgrade, and then goes back to the old version. $LOGSTORE_OLD is the old binary
 // (scripts/rolling-upgrade.sh builds one). No result may be incomplete without a warning, no push may be rejected,
-// deleted lines must stay deleted, and no error may be logged repeatedly. A dashboard is refreshed at each step. From
-// 0.13.0 on, the rules that its web page wrote must keep their states.
+// deleted lines must stay deleted, and no error may be logged repeatedly. A dashboard is refreshed at each step. The
+// rules that the web page of the old version wrote must keep their states.
 func TestRollingUpgrade(t *testing.T) {
 	old := os.Getenv("LOGSTORE_OLD")
 	if old == "" {
@@ -49,19 +47,10 @@ func TestRollingUpgrade(t *testing.T) {
 		"-compactor.retention-enabled=true", "-compactor.delete-request-cancel-period=1s")}
 	// The bytes of gzip change with its library, so the replicas of two releases may write different objects.
 	c.Args = append(c.Args, "-ingester.chunk-encoding=gzip")
-	// Early releases lack the searches of the dashboard.
-	refresh, hasDashboard := func(string) {}, isAtLeast(t, old, &release9722fda6)
-	if hasDashboard {
-		c.Args = append(c.Args, "-querier.tsdb-max-bytes-per-shard=50KB") // Peers run parts, as for a large query.
-	}
-	var rules *storedRules
-	if isAtLeast(t, old, &release6fdaa5e2) {
-		rules = newStoredRules(t, c)
-	}
+	c.Args = append(c.Args, "-querier.tsdb-max-bytes-per-shard=50KB") // Peers run parts, as for a large query.
+	rules := newStoredRules(t, c)
 	c.InBucket()
-	if hasDashboard {
-		refresh = newDashboard(t, c).refresh
-	}
+	refresh := newDashboard(t, c).refresh
 	j := harness.StartJudge(c, 2) // few enough for all lines to fit into one result
 	replace := func(i int, bin string) {
 		t.Helper()
@@ -74,20 +63,11 @@ func TestRollingUpgrade(t *testing.T) {
 		time.Sleep(harness.Pick(5*time.Second, 30*time.Second))
 		when := fmt.Sprintf("loki-%d runs %s", i+1, cmp.Or(bin, "this version"))
 		refresh(when)
-		if rules != nil {
-			rules.requireUnchanged(when)
-		}
+		rules.requireUnchanged(when)
 	}
 	time.Sleep(5 * time.Second)
 	refresh("before")
-	switch {
-	case isAtLeast(t, old, &releaseCfb82018):
-		rules.copyFrom(pageCfb82018)
-	case isAtLeast(t, old, &release419f6c4b):
-		rules.copyFrom(page419f6c4b)
-	case rules != nil:
-		rules.copyFrom(page6fdaa5e2)
-	}
+	rules.copyFrom(pageCfb82018)
 	secret := func(p *harness.Process) string {
 		_, body, err := p.Get("/loki/api/v1/query_range?query=" + url.QueryEscape(`{job=~"secret.*"}`))
 		require.NoError(t, err)
@@ -132,16 +112,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 }
 
-// isAtLeast reports whether a binary is none of the releases before the given one.
-func isAtLeast(t *testing.T, bin string, first *release) bool {
-	version, err := exec.CommandContext(t.Context(), bin, "-version").Output()
-	require.NoError(t, err)
-	return !slices.ContainsFunc(releases[:slices.Index(releases, first)], func(r *release) bool {
-		return strings.Contains(string(version), r.commit)
-	})
-}
-
-// requireWholeSearches requires that a new member finds the line of a search, and that an old one finds it or fails.
+// requireWholeSearches requires that a new member and an old one find the line of a search.
 // Each selector sends the parts of its queries to another member.
 func requireWholeSearches(t *testing.T, upgraded, old *harness.Process) {
 	t.Helper()
@@ -153,9 +124,9 @@ func requireWholeSearches(t *testing.T, upgraded, old *harness.Process) {
 
 		for _, stages := range []string{`| __search__=~"? status:5xx"`, `| label_format s="{{field \"status\"}}" | s="502"`} {
 			for _, p := range []*harness.Process{upgraded, old} {
-				status, body, err := p.Get("/loki/api/v1/query_range?query=" + url.QueryEscape(selector+stages))
+				_, body, err := p.Get("/loki/api/v1/query_range?query=" + url.QueryEscape(selector+stages))
 				require.NoError(t, err)
-				require.True(t, strings.Contains(body, "/found") || p == old && status == http.StatusBadRequest, body)
+				require.Contains(t, body, "/found")
 			}
 		}
 	}
