@@ -1,12 +1,17 @@
 // From "something is wrong" to the cause: faults are planted, and the page must show them. The store is empty at the beginning.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { afterEach, test } from 'node:test';
 import { find, newPage, open, shot } from './browser.mjs';
 import { faults, plant, shop } from './faults.mjs';
 
 const page = await newPage(), minute = 60e3, hour = 60 * minute;
 const panel = page.getByRole('region', { name: 'What changed?' });
 const first = async () => { await panel.getByText(/lines from .* compared with/).waitFor(); return (await panel.locator('tbody tr').allInnerTexts()).slice(0, 3).map((t) => t.replace(/\s+/g, ' ')); };
+
+// A failure mostly says only what the test has waited for, so it gets the address and the text of the page.
+afterEach(async (t) => {
+  if (!t.passed) console.log(`The page after "${t.name}":\n${page.url()}\n${await page.locator('body').innerText()}`);
+});
 
 test('one line of 300,000 is found with five clicks at most', async () => {
   const now = Date.now(), cause = 'cache disabled, unknown key cache.adress in config';
