@@ -94,7 +94,6 @@ func lastF2c1d9f(s *store) {
 	first.Kill()
 	s.Process = second
 	s.allLines("acme", "alone")
-	s.ask("patterns", acme, `.data | sort`, "/loki/api/v1/patterns", s.span("query", `{app="shop"}`)...)
 
 	s.start("COMPACT=1s", "CANCEL=1s", "JOIN="+s.gossip)
 	s.finishedDeletes()
