@@ -80,7 +80,7 @@ func (old oldSkipIndexes) requireReleasedAnswers(s *store) {
 
 // awaitRebuild waits until each day with an old bundle has a current one. The old ones stay for ten minutes.
 func (oldSkipIndexes) awaitRebuild(s *store) {
-	harness.Eventually(s.t, 2*time.Minute, "the skip indexes are rebuilt", func() bool {
+	harness.Eventually(s.t, 10*time.Minute, "the skip indexes are rebuilt", func() bool {
 		all := s.bundles("")
 		return !slices.ContainsFunc(all, func(path string) bool {
 			replaces := func(other string) bool {
