@@ -68,6 +68,56 @@ func TestServicesRoute(t *testing.T) {
 	}
 }
 
+// TestServicesCutTheirSteps has ranges and shifts that are no multiples of the step, and a line in each whole second.
+func TestServicesCutTheirSteps(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	base := time.Now().Add(-time.Hour).Truncate(time.Minute).Unix()
+	for name, padding := range map[string]int{"busy": 1000, "quiet": 0} {
+		stream := wire.PushStream{Labels: `{service_name="` + name + `"}`}
+		for i := int64(-600); i <= 600; i++ {
+			line := fmt.Appendf(nil, "ERROR took_ms=%d%s", 1000+i, strings.Repeat(" ", padding))
+			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: (base + i) * 1e9, Line: line})
+		}
+		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+	}
+
+	for _, c := range []struct {
+		start, end int64
+		shift      string
+		lines      []int
+	}{
+		{10, 50, "", []int{40, 40}},
+		{50, 130, "5m", []int{10, 60, 10, 10, 60, 10}},
+		{50, 130, "", []int{0, 30, 50, 10, 60, 10}},
+		{10, 110, "", []int{90, 10, 50, 50}},
+		{0, 130, "", []int{10, 60, 60, 60, 60, 10}},
+	} {
+		const path = "/logstore/api/v1/services?step=1m&start=%d&end=%d&shift=%s"
+		_, body, err := p.Get(fmt.Sprintf(path, base+c.start, base+c.end, c.shift))
+		require.NoError(t, err)
+		var answer struct {
+			Services []struct {
+				Lines, Errors []int
+				Latency       struct{ P95 []float64 }
+			}
+		}
+		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
+		require.Len(t, answer.Services, 2, body)
+		require.Equal(t, c.lines, answer.Services[1].Lines, "%+v", c)
+		for _, s := range answer.Services {
+			var sums [2]int64
+			for i, lines := range s.Lines {
+				sums[2*i/len(s.Lines)] += int64(lines)
+			}
+			require.Equal(t, [2]int64{c.end - c.start, c.end - c.start}, sums, "%+v", c)
+			require.Equal(t, s.Lines, s.Errors, "%+v", c)
+			require.InDelta(t, 1000+c.end-2, s.Latency.P95[len(s.Lines)-1], 2, "%+v", c)
+		}
+	}
+}
+
 // TestServicesHaveTheLinesOfTheirRanges has a busy service with a line in each whole second, and ranges that overlap or
 // lie apart. A line exactly between two steps counts for the earlier one, but not for a quiet service beside it.
 func TestServicesHaveTheLinesOfTheirRanges(t *testing.T) {

@@ -34,11 +34,10 @@ func (a *API) serviceOverview(w http.ResponseWriter, r *http.Request) error {
 		return badRequest(`invalid parameter "only": expected counts or latency`)
 	}
 
-	span := model.Covering(start, end-1, step)
 	req := services.Request{
-		Range:   span,
+		Range:   model.Interval{Start: start, End: end},
 		Step:    step,
-		Shift:   in.duration("shift", time.Duration(span.End-span.Start)),
+		Shift:   in.duration("shift", length),
 		Counts:  only != "latency",
 		Latency: only != "counts",
 	}

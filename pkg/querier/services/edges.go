@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -25,11 +26,11 @@ import (
 const quietBytes = 4 << 10
 
 // window returns the range that has the lines of a step.
-func (r *reader) window(busy bool) string {
+func window(step time.Duration, busy bool) string {
 	if busy {
-		return fmt.Sprintf("[%dms]", r.Step.Milliseconds())
+		return fmt.Sprintf("[%dns]", step)
 	}
-	return fmt.Sprintf("[%dms] offset 1ns", r.Step.Milliseconds())
+	return fmt.Sprintf("[%dns] offset 1ns", step)
 }
 
 // edge is the beginning or the end of a range, with the number of lines that each service has exactly there.

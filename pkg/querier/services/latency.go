@@ -105,18 +105,23 @@ func (r *reader) measure(ctx context.Context, names []string, of func(string) (g
 		return nil, err
 	}
 
-	type key struct{ stages, window string }
+	type key struct {
+		stages string
+		busy   bool
+	}
 	groups := map[key][]string{}
 	for _, name := range names {
-		if k := (key{gauges[name].stages, r.window(r.byName[name].busy)}); k.stages != "" {
+		if k := (key{gauges[name].stages, r.byName[name].busy}); k.stages != "" {
 			groups[k] = append(groups[k], name)
 		}
 	}
 
 	for k, group := range groups {
-		text := fmt.Sprintf(`quantile_over_time(0.95, %s %s | __error__="" %s) by (%s)`,
-			r.selector(group), k.stages, k.window, r.label)
-		err := r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
+		query := func(length time.Duration) string {
+			return fmt.Sprintf(`quantile_over_time(0.95, %s %s | __error__="" %s) by (%s)`,
+				r.selector(group), k.stages, window(length, k.busy), r.label)
+		}
+		err := r.eachPoint(ctx, query, func(s *Service, step int, v float64) {
 			g := gauges[s.Name]
 			if g == nil {
 				return // Names that are not valid UTF-8 may share a selector.

@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -23,12 +22,8 @@ import (
 // MaxServices is the number of services that are listed, the largest first.
 const MaxServices = 500
 
-// maxJoined is the longest range that is read together with the earlier one. Longer ones have more work than waiting.
-const maxJoined = 24 * time.Hour
-
 // Request asks for the steps of a time range, and for those of the range that lies Shift before it.
 type Request struct {
-	// Range begins and ends at multiples of Step.
 	Range model.Interval
 	Step  time.Duration
 	Shift time.Duration
@@ -236,9 +231,11 @@ func (r *reader) countInto(
 	group, ctx := errgroup.WithContext(ctx)
 	count := func(selected []string, busy bool) {
 		lines := refine(r.selector(selected))
-		text := fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, lines, r.window(busy))
+		query := func(length time.Duration) string {
+			return fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, lines, window(length, busy))
+		}
 		group.Go(func() error {
-			return r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
+			return r.eachPoint(ctx, query, func(s *Service, step int, v float64) {
 				if s.busy == busy {
 					r.allocate(list(s))[step] = int64(v)
 				}
@@ -261,62 +258,4 @@ func (r *reader) allocate(counts *[]int64) []int64 {
 		*counts = make([]int64, 2*r.steps())
 	}
 	return *counts
-}
-
-func (r *reader) steps() int { return int((r.Range.End - r.Range.Start) / int64(r.Step)) }
-
-// eachPoint evaluates a metric query at the end of each step of both ranges.
-func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service, step int, v float64)) error {
-	expr, err := syntax.Parse(text)
-	if err != nil {
-		return err
-	}
-
-	// One query for both ranges waits half as often for the bucket. The lookups have checked the length of a range.
-	queries := [][]time.Duration{{r.Shift}, {0}}
-	length := time.Duration(r.Range.End - r.Range.Start)
-	adjacent := r.Shift >= 0 && r.Shift <= length && r.Shift%r.Step == 0
-	var leastLength time.Duration
-	if adjacent && length <= maxJoined {
-		queries = [][]time.Duration{{r.Shift, 0}}
-		leastLength = length + r.Shift
-	}
-
-	for first, shifts := range queries {
-		p := engine.MetricRequest{
-			Query: engine.Query{
-				Text:        text,
-				Expr:        expr,
-				Start:       r.Range.Start + int64(r.Step-shifts[0]),
-				End:         r.Range.End - int64(shifts[len(shifts)-1]),
-				LeastLength: leastLength,
-			},
-			Step: r.Step,
-		}
-		res, err := r.querier.Query(ctx, p)
-		if err != nil {
-			return err
-		}
-		querier.Warn(ctx, res.Warnings...)
-
-		matrix, _ := res.Value.(engine.Matrix)
-		for i, back := range shifts {
-			r.addPoints(matrix, back, func(s *Service, step int, v float64) { add(s, (first+i)*r.steps()+step, v) })
-		}
-	}
-	return nil
-}
-
-// addPoints calls add for the points of the range that lies back before the requested one.
-func (r *reader) addPoints(matrix engine.Matrix, back time.Duration, add func(s *Service, step int, v float64)) {
-	start := r.Range.Start + int64(r.Step-back)
-	for _, series := range matrix {
-		s := r.byName[series.Labels.Get(r.label)]
-		for _, point := range series.Points {
-			step := int(model.FloorDiv(point.T*int64(time.Millisecond)-start, int64(r.Step)))
-			if s != nil && step >= 0 && step < r.steps() {
-				add(s, step, point.V)
-			}
-		}
-	}
 }
