@@ -166,6 +166,10 @@ func (m *mining) find(ctx context.Context, req Request) ([]Pattern, error) {
 	if req.Compare {
 		length := min(req.Range.End-req.Range.Start, maxTime)
 		before := model.Interval{Start: req.Range.Start - length, End: req.Range.Start}
+		// A day that has not ended is compared with the same hours of the day before.
+		if now := time.Now().UnixNano(); req.Range.Start < now && now < req.Range.End {
+			before.End = before.Start + min(length, now-req.Range.Start)
+		}
 		err := m.read(ctx, req.Query, before, "lines of the previous time range", func(service string, l Line) {
 			l.Timestamp = previous
 			m.add(service, l)
