@@ -6,6 +6,14 @@ import (
 	"logstore/integration/harness"
 )
 
+// TestUIFigures tests that each number of Services and of a chart equals what was pushed, and what its link lists.
+func TestUIFigures(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "figures.test.mjs", "UI_URL="+p.URL)
+}
+
 // TestUIViews tests the filter of 300 services, the views of saved queries, the room for errors and patterns, and the
 // way from an empty time range to the lines.
 func TestUIViews(t *testing.T) {

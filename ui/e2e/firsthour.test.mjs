@@ -134,6 +134,12 @@ test('an alert that ended while Alertmanager was down stays visible', async () =
   assert.deepEqual(await look(page, 'alert-missed'), []);
 });
 
+// linkedMinutes is the length of the range that a service's link has, in whole quarters of an hour.
+async function linkedMinutes() {
+  const [, from] = /from=(\d+)&to=now/.exec(await row('calm').locator('.svc').getAttribute('href'));
+  return 15 * Math.floor((Date.now() - from) / (15 * 60e3));
+}
+
 test('the range fits the lines unless one was chosen, so a dead service is marked', async () => {
   await write('stock', 40, 20, () => 'INFO reserved');
   await open(page, '');
@@ -142,7 +148,7 @@ test('the range fits the lines unless one was chosen, so a dead service is marke
     .waitFor();
   await page.getByText('Last 45 minutes').waitFor();
   assert.equal(await page.locator('.overview .state').count(), 1);
-  assert.match(await row('calm').locator('.svc').getAttribute('href'), /from=now-45m/);
+  assert.equal(await linkedMinutes(), 45);
   await shot(page, 'young-silent');
 
   await go(page, 'services?from=now-6h&to=now');
@@ -151,5 +157,5 @@ test('the range fits the lines unless one was chosen, so a dead service is marke
   // With an older line, the empty hours are an outage, which the page must show.
   await write('old', 2000, 1999, () => 'INFO started');
   await open(page, '');
-  assert.match(await row('calm').locator('.svc').getAttribute('href'), /from=now-6h/);
+  assert.ok((await linkedMinutes()) >= 360);
 });

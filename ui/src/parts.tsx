@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useFeatures } from './features';
 import { Icon } from './icons/icon';
-import { ticks } from './span';
+import { ticks, tickText } from './span';
 
 // Notice stands above what it is about and never in its place. bad is for what failed, odd for what may be incomplete.
 export function Notice({ kind, children, act, label }: { kind: 'bad' | 'odd'; children: ComponentChildren; act?: () => void; label?: string }) {
@@ -43,6 +43,7 @@ export function Spark({ values, kind, label, most = 0 }: { values: number[]; kin
 }
 
 // Axis says at which times a course is. It stands in the head of a column of sparks.
-export const Axis = ({ start, end }: { start: number; end: number }) => (
-  <span class="axis"><span class="unseen">Over time</span>{ticks(start, end).map(([at, text]) => <i key={at} style={{ left: `${at}%` }}>{text}</i>)}</span>
-);
+export function Axis({ start, end }: { start: number; end: number }) {
+  const tick = (t: number, at = (100 * (t - start)) / (end - start)) => at > 4 && at < 96 && <i key={t} style={{ left: `${at}%` }}>{tickText(t, end - start)}</i>;
+  return <span class="axis"><span class="unseen">Over time</span>{ticks(start, end, 3.5).map((t) => tick(t))}</span>;
+}

@@ -1,5 +1,6 @@
 // Words for a length of time, and for the time before one.
 import { local } from './time';
+import { clock, instant } from './zone';
 
 const units: [number, string][] = [[86400e3, 'day'], [3600e3, 'hour'], [60e3, 'minute'], [1e3, 'second']];
 
@@ -15,14 +16,22 @@ export const beforeText = (ms: number) => `the ${spanText(ms)} before`;
 // clockText is the time of day, with seconds where they matter.
 export const clockText = (ms: number, exact = false) => local(ms).slice(11, exact ? 19 : 16);
 
-// ticks are round times within a span: where each stands, in percent, and its text.
-export function ticks(start: number, end: number, most = 3): [number, string][] {
-  const step = [60e3, 300e3, 600e3, 1800e3, 3600e3, 7200e3, 10800e3, 21600e3, 43200e3, 86400e3, 604800e3].find((s) => (end - start) / s <= most + 0.5) ?? 30 * 86400e3;
-  const offset = new Date(start).getTimezoneOffset() * 60e3;
-  const out: [number, string][] = [];
-  for (let t = Math.ceil((start - offset) / step) * step + offset; t < end; t += step) {
-    const at = (100 * (t - start)) / (end - start);
-    if (at > 4 && at < 96) out.push([at, step >= 86400e3 ? local(t).slice(5, 10) : clockText(t)]);
-  }
+// dayText is the time of day, and also the date if it is one of a span of more than a day.
+export const dayText = (ms: number, span: number, exact = false) => (span > 86400e3 ? local(ms).slice(5, 16) : clockText(ms, exact));
+
+// ticks are the times to write below the bars: round ones of the zone's clocks, about so many.
+export function ticks(start: number, end: number, n: number): number[] {
+  const day = 86400e3;
+  const steps = [1, 2, 5, 10, 50, 100, 200, 500, 1e3, 2e3, 5e3, 10e3, 15e3, 30e3, 60e3, 120e3, 300e3, 600e3, 900e3, 1800e3, 3600e3, 2 * 3600e3, 3 * 3600e3, 6 * 3600e3, 12 * 3600e3, day, 2 * day, 7 * day, 14 * day, 30 * day, 90 * day, 365 * day];
+  const step = steps.find((s) => (end - start) / s <= n) ?? 365 * day;
+  const out = [];
+  for (let shown = Math.ceil(+clock(start) / step) * step; instant(shown) <= end; shown += step) if (instant(shown) >= start) out.push(instant(shown));
   return out;
+}
+
+// tickText is as short as the span allows; where a day begins, it is the date.
+export function tickText(ms: number, span: number): string {
+  const text = local(ms, true);
+  if (text.slice(11) === '00:00:00.000') return text.slice(5, 10);
+  return span < 5e3 ? text.slice(17) : span < 600e3 ? text.slice(11, 19) : text.slice(11, 16);
 }

@@ -1,5 +1,5 @@
 // Time ranges are kept as text, "now-1h" or milliseconds, so that a shared address still means "the last hour".
-import { readTime } from './when';
+import { readTime, understood } from './when';
 import { clock } from './zone';
 
 export interface Range { from: string; to: string }
@@ -10,6 +10,13 @@ export const exactRange = (r: Range, now = Date.now()) => ({ start: readTime(r.f
 export function resolveRange(r: Range, now = Date.now()) {
   const { start, end } = exactRange(r, now);
   return { start: Math.floor(start), end: Math.floor(end) };
+}
+
+// rangeProblem says why a range cannot be used. It is empty for a valid range.
+export function rangeProblem(r: Range): string {
+  const { start, end } = exactRange(r);
+  if (start >= end) return `The time range must start before it ends, but it is ${local(start)} to ${local(end)}.`;
+  return start < end ? '' : `Invalid time range: ${r.from} to ${r.to}. ${understood}`;
 }
 
 // untilNow ends the range of a chart at the present. In the future every count is zero, and every job looks silent.

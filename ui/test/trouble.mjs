@@ -6,7 +6,8 @@ const { stateOf, trouble } = await source('home/trouble.ts');
 const { untilNow } = await source('time.ts');
 
 test('ongoing trouble comes before trouble that has ended', () => {
-  const steps = { count: 72, step: 300e3, elapsed: 71.2 * 300e3 };
+  const end = 71.2 * 300e3;
+  const steps = { count: 72, step: 300e3, start: 0, end, covered: end };
   const service = (name, errorsAt, usual = 0, marks = {}) => {
     const all = Array.from({ length: steps.count }, (_, i) => errorsAt(i));
     return { name, lines: { sum: 50e3 }, errors: { steps: all, sum: all.reduce((a, b) => a + b), usual }, ...marks };

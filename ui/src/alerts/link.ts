@@ -1,8 +1,9 @@
 // The link of an alert has the expression of its rule, which is drawn with the rule's window and threshold.
 import type { Times } from '../api';
-import { loadValues, meaningOf } from '../saved/meaning';
+import { meaningOf } from '../saved/meaning';
 import { chartable } from '../search/pipes';
 import { searchOf } from '../search/refine';
+import { loadSteps } from '../steps';
 import { untilNow } from '../time';
 import { amend, param } from '../url';
 
@@ -22,6 +23,6 @@ export async function loadRule(
     amend({ q: rule.form.q, rule: expr, tab: 'chart', column, as: '' });
   }
   const query = rule.watched;
-  const answer = await loadValues(rule, query, { start, end, step: times.step }, signal, tags);
+  const answer = await loadSteps(query, { start, end }, times.step, tags, signal);
   return { rule, asked: query, query, answer, left: false };
 }

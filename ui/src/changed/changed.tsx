@@ -1,10 +1,14 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { LokiError } from '../api';
+import { LokiError, queryRange } from '../api';
+import { useLoad } from '../explore/load';
+import { inScope } from '../home/scope';
+import { escapeRegExp, quote, selectorOf } from '../logql';
 import { Nearest } from '../nearest';
 import { Loading, Notice } from '../parts';
 import { continued, type Search } from '../search/refine';
 import { beforeText, clockText } from '../span';
+import { shiftOf, shiftText } from '../steps';
 import { inAddress, snapped } from '../instants';
 import { between, local, resolveRange, type Range } from '../time';
 import { count, plural } from '../units';
@@ -36,6 +40,11 @@ export function ChangedTab({ asked, start, search, typed }: { asked: Compared; s
   }, [turn]);
   const running = !answer?.done && !error && !stop.current?.signal.aborted;
   const earlier = answer?.progress.earlier, compared = { ...asked, ...earlier };
+  // If neither the query nor these services have a line in the baseline, all would be new. A first error, or a new service among others, is.
+  const names = answer?.done && answer.rows.every((r) => !r.other && !r.otherLines) && answer.rows.map((r) => escapeRegExp(r.service)).join('|');
+  const queries = names ? [asked.query, inScope(selectorOf(asked.query) ?? '{}', [`service_name=~${quote(`${names}|unknown_service|`)}`])] : [];
+  const baseline = useLoad((signal) => Promise.all(queries.map((query) => queryRange({ query, start: compared.otherFrom, end: compared.otherTo, limit: 1 }, 'Source=ui', signal))), [names]).data;
+  const isAlone = !!baseline?.length && baseline.every(({ entries, warnings }) => !entries.length && !warnings.length);
   const find = (q: string) => go('explore', { q: search && asked.query.startsWith(search.logql) ? continued(search, q) : q, from: inAddress(snapped(Math.min(asked.from, compared.otherFrom))), to: inAddress(snapped(Math.max(asked.to, asked.otherTo))) });
   const move = (range: Range) => {
     const times = resolveRange(range);
@@ -60,7 +69,8 @@ export function ChangedTab({ asked, start, search, typed }: { asked: Compared; s
         <div class="empty"><h2>This store cannot compare time ranges</h2><p>Its version does not support this. <a class="link" href={`#/explore?${new URLSearchParams({ q: asked.query, from: String(asked.from), to: String(asked.to) })}`}>Show the lines</a> instead.</p></div>
       ) : <Notice kind="bad" act={() => setTurn(turn + 1)}><strong>The comparison failed.</strong> {error.message}</Notice>)}
       {!!answer?.rows.length && nearest}
-      {answer && (answer.rows.length > 0 || !answer.done) && <Table asked={compared} answer={answer} find={find} again={(query) => openChanged({ ...asked, query })} />}
+      {isAlone && <div class="empty"><h2>Nothing to compare</h2><p>The baseline has no lines. Choose another one above, or a shorter time range.</p></div>}
+      {answer && !isAlone && (answer.rows.length > 0 || !answer.done) && <Table asked={compared} answer={answer} find={find} again={(query) => openChanged({ ...asked, query })} />}
       {answer?.done && answer.rows.length === 0 && !error && !stopped && <Nothing asked={asked} read={answer.progress.of || answer.progress.read}>{nearest}</Nothing>}
     </section>
   );
@@ -69,7 +79,10 @@ export function ChangedTab({ asked, start, search, typed }: { asked: Compared; s
 // Between says what is compared, and offers other times to compare with.
 function Between({ asked, answer, start }: { asked: Compared; answer: Answer | null; start: number }) {
   const { from, to, otherFrom, otherTo } = asked, length = to - from, day = 86400e3;
-  const choices: [string, number, number][] = [[beforeText(length), from - length, from], ['the same time yesterday', from - day, to - day], ['the same time a week ago', from - 7 * day, to - 7 * day]];
+  const choices = ['', 'yesterday', 'week'].map((versus): [string, number, number] => {
+    const times = { start: from, end: to }, shift = shiftOf(versus, times);
+    return [versus ? shiftText(versus, times) : beforeText(length), from - shift, to - shift];
+  });
   if (start < from - 60e3) choices.push([`everything since ${clockText(start)}`, start, from]);
   const at = choices.findIndex(([, a, b]) => Math.abs(a - otherFrom) < 1e3 && Math.abs(b - otherTo) < 1e3);
   if (at < 0) choices.push([between(otherFrom, otherTo), otherFrom, otherTo]);
@@ -79,14 +92,14 @@ function Between({ asked, answer, start }: { asked: Compared; answer: Answer | n
   return (
     <>{lines} from {when(from)} to {when(to)}, compared with{' '}
       <select aria-label="Compare with" value={String(at < 0 ? choices.length - 1 : at)} onChange={(e) => { const [, otherFrom, otherTo] = choices[Number(e.currentTarget.value)]; openChanged({ ...asked, otherFrom, otherTo }, true); }}>
-        {choices.map(([text], i) => <option key={text} value={String(i)}>{text}</option>)}
+        {choices.map(([text], i) => <option key={i} value={String(i)}>{text}</option>)}
       </select>
     </>
   );
 }
 
 function Nothing({ asked, read, children }: { asked: Compared; read: number; children: ComponentChildren }) {
-  const { from, to } = asked, day = 86400e3, few = read < 2 * fewest;
+  const { from, to } = asked, times = { start: from, end: to }, shift = shiftOf('yesterday', times), few = read < 2 * fewest;
   const against = (otherFrom: number, otherTo: number) => () => openChanged({ ...asked, otherFrom, otherTo });
   return (
     <div class="empty">
@@ -94,7 +107,7 @@ function Nothing({ asked, read, children }: { asked: Compared; read: number; chi
       <p>{few ? `Both time ranges together have ${plural(read, 'line')}. A comparison needs about ${fewest} in each.` : 'No field, pattern or number changed more than it varies within the baseline.'}</p>
       {children || <ul class="choices">
         {few && <li><span>Use a time range four times as long</span><button type="button" class="b" onClick={() => openChanged({ query: asked.query, from: from - 3 * (to - from), to })}>Compare</button></li>}
-        <li><span>Compare with the same time yesterday</span><button type="button" class="b" onClick={against(from - day, to - day)}>Compare</button></li>
+        <li><span>Compare with {shiftText('yesterday', times)}</span><button type="button" class="b" onClick={against(from - shift, to - shift)}>Compare</button></li>
       </ul>}
     </div>
   );

@@ -1,5 +1,7 @@
 // Which two times are compared stands in the address, so that the answer can be shared, and so that Back closes it.
 import { fromAddress, inAddress, snapped } from '../instants';
+import { shiftOf } from '../steps';
+import { untilNow } from '../time';
 import { amend, go, place, type Place } from '../url';
 
 // Compared says which lines are compared between which times, in milliseconds.
@@ -13,8 +15,10 @@ const minute = 60e3;
 // openChanged opens the tab "What changed?". Long times begin and end with a minute, as they are shown, unless they are exact.
 export function openChanged(asked: Omit<Compared, 'otherFrom' | 'otherTo'> & Partial<Compared>, exact = false) {
   const { query } = asked, whole = (t: number) => (exact || asked.to - asked.from < 30 * minute ? t : Math.round(t / minute) * minute + snapped(t) - Math.round(t));
-  const from = whole(asked.from), to = whole(asked.to);
-  const otherFrom = whole(asked.otherFrom ?? from - Math.round(to - from)), otherTo = whole(asked.otherTo ?? from);
+  // Unless the baseline is given, a range that has not ended is compared as far as it has passed.
+  const times = { start: whole(asked.from), end: whole(asked.to) }, from = times.start, shift = shiftOf('', times);
+  const isAhead = asked.otherTo === undefined && times.end > Date.now() + minute, to = isAhead ? whole(untilNow(times).end) : times.end;
+  const otherFrom = whole(asked.otherFrom ?? from - shift), otherTo = whole(asked.otherTo ?? (isAhead ? to - shift : from));
   const { page, params } = place();
   const here = page === 'explore' ? Object.fromEntries(params) : { q: query, from: String(Math.round(otherFrom)), to: String(Math.round(Math.min(Math.max(to, Date.now()), to + (to - from)))) };
   go('explore', { ...here, changed: span(from, to), before: span(otherFrom, otherTo), what: query === here.q ? '' : query });

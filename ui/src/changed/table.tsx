@@ -4,7 +4,7 @@ import { sparkKind, toLevel } from '../level';
 import { isMetric, logPart } from '../logql';
 import { Axis, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
-import { clockText } from '../span';
+import { clockText, dayText } from '../span';
 import { between } from '../time';
 import { bytes, count, number, plural, seconds } from '../units';
 import type { Compared } from './open';
@@ -127,7 +127,7 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
           {groups.flatMap((all) => all.slice(0, open[all[0].service] ? mostRows : mostFolded).map((r, i) => (
             <tr key={keyOf(r)} class={i ? 'also' : ''} style={{ '--from': `${100 * nowFrom({ ...asked, ...r.earlier })}%` }}>
               <td class="service"><span class={i ? 'unseen' : ''}>{r.service}</span></td>
-              <td class="since">{r.since ? clockText(r.since, r.since % 60e3 !== 0) : ''}</td>
+              <td class="since">{r.since ? dayText(r.since, asked.to - asked.from, r.since % 60e3 !== 0) : ''}</td>
               <td class="what">
                 <button type="button" title={(r.tail ?? r).logql} onClick={() => find((r.tail ?? r).logql)}><What row={r} /></button>
                 <Details row={r} find={find} />

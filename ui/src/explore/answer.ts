@@ -6,9 +6,9 @@ import { meaningOf } from '../saved/meaning';
 import { chartable, fieldsOf, chosen, isTable, loadChart } from '../search/pipes';
 import { isPipe, levelsOf, logqlOf, searchOf, withLevels, withPipes, type Search } from '../search/refine';
 import { endOfFilters, isSearch } from '../search/terms';
+import { loadSteps, stepFor, withStep } from '../steps';
 import { remember } from '../store';
-import { exactRange, niceStep, resolveRange, untilNow } from '../time';
-import { understood } from '../when';
+import { exactRange, niceStep, rangeProblem, untilNow } from '../time';
 import type { Visit } from '../visit';
 import type { Asked } from './asked';
 import { allLevels } from './fields/levels';
@@ -57,9 +57,9 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
       if (known.counts.running) count(known, abort.signal);
       return () => abort.abort();
     }
-    const metric = isMetric(query), { start, end } = before ? before : metric ? untilNow(resolveRange(range)) : exactRange(range);
-    if (!(start < end)) { setError(`Invalid time range: ${range.from} to ${range.to}. ${understood}`); return; }
-    const step = niceStep(Math.round(end - start), metric ? 240 : 120);
+    const metric = isMetric(query), whole = before?.whole ?? exactRange(range), { start, end } = metric ? untilNow(whole) : whole;
+    if (!(start < end)) { setError(rangeProblem(range)); return; }
+    const [step, skips] = stepFor(rule || (metric ? query : ''), { start, end }, metric || rule ? 240 : 120, 1500);
     const since = Date.now(), { signal } = abort;
     const tag = before?.tag ?? `Request=${crypto.getRandomValues(new Uint32Array(2)).join('')}`, tags = `Source=ui,${tag}`;
     const running = { tag, query: '', start, end, since, stop: () => { abort.abort(); setRun(null); setError(`Stopped after ${Math.round((Date.now() - since) / 1e3)} s.`); } };
@@ -67,16 +67,17 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
     const load = async () => {
       const search = await searchOf(query, start, end, signal), asked = search?.logql ?? query;
       signal.throwIfAborted();
-      const q = search ? asked : asked.replaceAll(/\$__(step|auto|interval)/g, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
+      const q = search ? asked : withStep(asked, step);
       setSearch(search);
       setRun({ ...running, query: q });
-      const base = { tag, request, typed: query, search, asked, query: q, start, end, step, limit, direction, trace: metric ? '' : trace, counts: before?.counts ?? { running: false }, range: `${range.from} ${range.to}` };
-      const params = { query: q, start, end, limit: metric ? undefined : limit, direction, step: metric ? `${step / 1e3}` : undefined };
+      const base = { tag, request, typed: query, search, asked, query: q, whole, start, end, step, limit, direction, trace: metric ? '' : trace, counts: before?.counts ?? { running: false }, range: `${range.from} ${range.to}` };
+      const params = { query: q, start, end, limit, direction };
       const drawn = tab === 'chart' && chosen(chartable(search?.pipes), column);
       const answer = rule ? loadRule(rule, group, base, tags, signal) : drawn ? loadColumn(search!, drawn, base, tags, signal) : search?.pipes ? loadPiped(search, base, tags, signal)
-        : base.trace ? loadTrace(params, trace, marked, tags, signal) : loadAnswer(params, marked, tags, signal);
+        : metric ? loadSteps(asked, base, step, tags, signal).then((answer) => ({ answer, left: false })) : base.trace ? loadTrace(params, trace, marked, tags, signal) : loadAnswer(params, marked, tags, signal);
       if (!metric && !trace && !drawn && (!base.counts.bars || base.counts.running)) count(base, signal);
       const found = { ...base, column: drawn || undefined, skipped: false, ...await answer };
+      found.answer.warnings.push(...skips);
       const meaning = found.answer.series.length ? await meaningOf(found.query, signal) : undefined;
       signal.throwIfAborted();
       setShown({ ...found, meaning, took: Date.now() - since });
@@ -101,8 +102,8 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked,
     tell({ running: true });
     // The legend has all levels, also those that its own filter hides.
     const all = search?.terms.some(levelsOf) ? logqlOf(withLevels(search.terms.filter((term) => !isPipe(term)), []), start, end, signal) : Promise.resolve(search && !search.staged ? log : allLevels(log));
-    all.then((lines) => loadBars(lines, start, end, step, `Source=logvolhist,${tag}`, signal, (bars) => tell({ bars }))).then(
-      (bars) => tell({ bars, running: false }),
+    all.then((lines) => loadBars(lines, start, end, step, `Source=logvolhist,${tag}`, signal, tell)).then(
+      (counted) => tell({ ...counted, running: false }),
       (e) => tell({ bars: counts.bars ?? null, ...(!signal.aborted && { error: e.message, running: false }) }),
     );
   }
@@ -125,14 +126,14 @@ async function loadPiped(search: Search, asked: Times & { direction: string }, t
 }
 
 async function loadColumn(search: Search, column: Figure, times: Times, tags: string, signal: AbortSignal) {
-  const start = Math.round(times.start), end = Math.round(untilNow(times).end), interval = intervalOf(search, { start, end }), step = interval || niceStep(end - start, 240);
+  const { start, end } = untilNow(times), interval = intervalOf(search, { start, end }), step = interval || niceStep(end - start, 240);
   if (interval) {
     const query = withWindow(column.logql, windowIn(search.pipes!.groups));
     return { asked: query, query, answer: await loadByTime(search, column, { start, end }, signal, tags), step, interval, left: false };
   }
   const [found, warnings] = await loadChart(search, column, times, signal, async (logql) => {
-    const query = withWindow(logql, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
-    return { asked: withWindow(logql, '$__step'), query, answer: await queryRange({ query, start, end, step: `${step / 1e3}` }, tags, signal) };
+    const asked = withWindow(logql, '$__step');
+    return { asked, query: withStep(asked, step), answer: await loadSteps(asked, { start, end }, step, tags, signal) };
   });
   found.answer.warnings = [...new Set([...found.answer.warnings, ...warnings])];
   return { ...found, column, step, left: false };

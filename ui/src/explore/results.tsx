@@ -77,10 +77,12 @@ export function Results(props: Props) {
   const edited = props.latest?.pipes?.count ? props.latest : search;
   if (takesPipes) props.lastPipes[isTable(pipes) ? 'table' : 'lines'] = pipes?.text.slice(2) ?? '';
   const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: inAddress(start), to: inAddress(end) }, marked: '' }); };
-  const compare = <Compare versus={versus} {...shown} to={to} />;
+  const compare = <Compare versus={versus} times={shown.whole} to={to} />;
+  const problems = [...was.problems?.map((text) => `Comparison: ${text}`) ?? [], ...shown.counts.warnings?.filter((text) => !shown.answer.warnings.includes(text)) ?? []];
+  const notices = problems.map((text) => <Notice kind="odd" key={text}>{text}</Notice>);
   const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
   if (shown.answer.kind === 'series') {
-    return shown.answer.series.length ? <Metric shown={shown} edited={edited} fields={fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes && [...pipes.groups, ...pipes.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query, unit: shown.meaning?.unit ?? f.unit } : f))], shown.meaning?.unit))} />
+    return shown.answer.series.length ? <>{notices}<Metric shown={shown} edited={edited} fields={fields} was={was.course ?? null} compare={compare} zoom={zoom} run={run} actions={<button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button>} panel={() => copy(grafanaPanel(shown.asked, search?.text ?? '', pipes && [...pipes.groups, ...pipes.figures.map((f) => (f === shown.column ? { ...f, logql: shown.query, unit: shown.meaning?.unit ?? f.unit } : f))], shown.meaning?.unit))} /></>
       : empty;
   }
   const pick = (level: Level, single: boolean) => {
@@ -97,7 +99,8 @@ export function Results(props: Props) {
   const lost = marked !== '' && asked.hash !== '' && !stale && !linkedLine(entries, marked, asked.hash);
   return (
     <>
-      {bars?.length && (total || was.bars || kept) ? <Histogram bars={bars} was={was.bars} kept={kept} adds={adds} pick={pick} zoom={zoom} changed={props.changed} compared={props.compared} compare={compare} /> : bars === undefined && <Counting />}
+      {bars?.length && (total || was.bars || kept) ? <Histogram bars={bars} was={was.bars ?? null} kept={kept} adds={adds} pick={pick} zoom={zoom} changed={props.changed} compared={props.compared} compare={compare} /> : bars === undefined && <Counting />}
+      {notices}
       {shown.counts.error && <Notice kind="odd">{bars ? 'The requests in access logs' : 'The lines'} could not be counted: {shown.counts.error}</Notice>}
       <div class="tools views">
         <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => choose(t)}>{text}</button>)}</div>
@@ -129,10 +132,10 @@ export function Results(props: Props) {
 const Counting = () => <section class="histogram"><div class="levels quiet" role="status">Counting lines…</div><div class="plot" /><div class="ticks" /></section>;
 
 // Compare chooses the time that is drawn over the one on the screen.
-function Compare({ versus, start, end, to }: { versus: Asked['versus']; start: number; end: number; to: Props['to'] }) {
+function Compare({ versus, times, to }: { versus: Asked['versus']; times: Shown['whole']; to: Props['to'] }) {
   return (
-    <Pick icon="git-compare-arrows" label="Compare" title="Compare with an earlier time range" class={versus ? 'on' : ''} text={versus ? versusText(versus, start, end) : 'Compare'} pick={(v) => to({ versus: v === 'off' ? '' : (v as Asked['versus']) }, true)}>
-      <option value="before">{versusText('before', start, end)}</option><option value="yesterday">{versusText('yesterday', start, end)}</option>{versus && <option value="off">No comparison</option>}
+    <Pick icon="git-compare-arrows" label="Compare" title="Compare with an earlier time range" class={versus ? 'on' : ''} text={versus ? versusText(versus, times) : 'Compare'} pick={(v) => to({ versus: v === 'off' ? '' : (v as Asked['versus']) }, true)}>
+      <option value="before">{versusText('before', times)}</option><option value="yesterday">{versusText('yesterday', times)}</option>{versus && <option value="off">No comparison</option>}
     </Pick>
   );
 }

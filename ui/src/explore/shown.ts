@@ -1,7 +1,8 @@
 // What the page for queries has on the screen. A visit keeps it, so this module must not import the address.
-import type { Direction, Figure, QueryAnswer, Table } from '../api';
+import type { Direction, Figure, Table, Times } from '../api';
 import type { Meaning } from '../saved/meaning';
 import type { Search } from '../search/refine';
+import type { Course } from '../steps';
 import type { Bar } from './charts/bars';
 
 // Shown is an answer and what it was asked for.
@@ -16,13 +17,15 @@ export interface Shown {
   request: string;
   // range is the time range as the address has it.
   range: string;
+  // whole is that range. The start and the end of a chart leave out its future.
+  whole: Times;
   start: number;
   end: number;
   step: number;
   limit: number;
   direction: Direction;
   trace: string;
-  answer: QueryAnswer;
+  answer: Course;
   // table is the result of a search with pipes, unless the answer is the chart of its column.
   table?: Table;
   column?: Figure;
@@ -43,5 +46,6 @@ export interface Shown {
 export interface Counts {
   bars?: Bar[] | null;
   error?: string;
+  warnings?: string[];
   running: boolean;
 }

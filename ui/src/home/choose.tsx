@@ -2,14 +2,13 @@
 import { Icon } from '../icons/icon';
 import { setSort, sortOf } from '../sort';
 import { amend, param } from '../url';
-import type { Service } from './services';
-import type { Steps } from './steps';
+import type { Overview, Service } from './services';
 import { trouble } from './trouble';
 
 const inSeconds: Record<string, number> = { s: 1, ms: 1e-3, us: 1e-6, ns: 1e-9 };
 
 // A service whose number is unknown has NaN, and comes last in both directions.
-const orders: Record<string, [text: string, key: (service: Service, steps: Steps) => number | string]> = {
+const orders: Record<string, [text: string, key: (service: Service, steps: Overview) => number | string]> = {
   rise: ['Problems', trouble],
   service: ['Name', (s) => s.name],
   rate: ['Rate', (s) => s.lines.sum],
@@ -23,8 +22,11 @@ export const serviceSort = () => sortOf(Object.keys(orders), 'rise');
 
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
+// hasLeft tells whether a service has no lines in either range. It comes last in any order.
+const hasLeft = ({ lines }: Service) => !lines.sum && !lines.before;
+
 // chosen filters and sorts the services. A name must contain each word of the filter, and no word behind a minus.
-export function chosen(services: Service[], steps: Steps): Service[] {
+export function chosen(services: Service[], steps: Overview): Service[] {
   const words = param('filter').toLowerCase().split(/\s+/);
   const matches = (name: string) =>
     words.every((word) => (word[0] === '-' ? word === '-' || !name.includes(word.slice(1)) : name.includes(word)));
@@ -37,7 +39,13 @@ export function chosen(services: Service[], steps: Steps): Service[] {
       const [x, y] = [key(a, steps), key(b, steps)];
       const unknown = Number(Number.isNaN(x)) - Number(Number.isNaN(y));
       const order = typeof x === 'string' ? byName(x, y as string) : x - (y as number);
-      return unknown || order * (down ? -1 : 1) || b.errors.sum - a.errors.sum || b.size - a.size;
+      return (
+        Number(hasLeft(a)) - Number(hasLeft(b)) ||
+        unknown ||
+        order * (down ? -1 : 1) ||
+        b.errors.sum - a.errors.sum ||
+        b.size - a.size
+      );
     });
 }
 

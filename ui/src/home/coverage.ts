@@ -1,8 +1,9 @@
 // Which part of the two ranges of the first page has lines. A young store lacks the beginning.
 import { json, ns } from '../api';
+import { type Steps, timeOf } from '../steps';
 import { nsToMs, type Range } from '../time';
+import type { History } from './marks';
 import { inScope, scopeSelector } from './scope';
-import type { History, Steps } from './steps';
 
 // Coverage has times in milliseconds.
 export interface Coverage {
@@ -19,33 +20,35 @@ export interface Coverage {
 const leastCovered = 10e3;
 
 export async function loadCoverage(
-  { start, end, step, count, elapsed }: Steps,
-  shift: number,
+  steps: Steps,
   scope: string[],
   histories: History[],
+  warnings: string[],
   signal: AbortSignal,
 ): Promise<Coverage> {
-  const now = start + elapsed;
-  const whole = { covered: elapsed, coveredBefore: end - start, first: start - shift, last: now };
+  const { start, end, step, count, shift } = steps;
+  const whole = { covered: end - start, coveredBefore: end - start, first: start - shift, last: end };
   if (!histories.length) return whole;
 
-  const timeOf = (i: number) => (i < count ? start - shift : start - count * step) + i * step;
   const written = Array.from({ length: 2 * count }, (_, i) => histories.some((lines) => lines[i] > 0));
-  const last = Math.min(now, timeOf(written.lastIndexOf(true)) + step);
+  const last = Math.min(end, timeOf(steps, written.lastIndexOf(true) - count) + step);
   const firstStep = written.indexOf(true);
   if (firstStep <= 0) return { ...whole, last };
 
   // An empty beginning may also be a pause, which counts.
-  type Answer = Record<'before' | 'after', { line?: string }>;
-  const at = timeOf(firstStep);
+  type Answer = Record<'before' | 'after', { line?: string }> & { warnings?: string[] };
+  const at = timeOf(steps, firstStep - count);
   const params = { query: scopeSelector(scope) && inScope('*', scope), start: ns(at - step), end: ns(at) };
-  const near = await json<Answer>('/logstore/api/v1/nearest', params, signal, 'Source=ui').catch(() => undefined);
+  const near = await json<Answer>('/logstore/api/v1/nearest', params, signal, 'Source=ui').catch((e) => {
+    warnings.push(`Failed to find the oldest line, so rates may be too low: ${e.message}`);
+  });
   signal.throwIfAborted();
+  warnings.push(...(near?.warnings ?? []));
   const first = near?.after.line ? Math.min(nsToMs(near.after.line), at + step) : at;
   if (!near || near.before.line) return { ...whole, first, last };
 
-  const after = (length: number, until: number) => Math.min(length, Math.max(leastCovered, until - first));
-  return { covered: after(elapsed, now), coveredBefore: after(end - start, end - shift), first, last };
+  const after = (until: number) => Math.min(end - start, Math.max(leastCovered, until - first));
+  return { covered: after(end), coveredBefore: after(end - shift), first, last };
 }
 
 const fittedMinutes = [5, 15, 30, 45, 60, 90, 120, 180];

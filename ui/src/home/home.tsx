@@ -4,11 +4,13 @@ import { Waiting } from '../explore/load';
 import { members } from '../messages.json';
 import { Nearest } from '../nearest';
 import { Loading, Notice, Restricted } from '../parts';
-import { beforeText, clockText, spanText } from '../span';
-import type { Range } from '../time';
+import { beforeText, clockText, dayText, spanText } from '../span';
+import { shiftText, stepsOf } from '../steps';
+import { type Range, rangeProblem } from '../time';
 import { shortened } from '../toolong';
 import { bytes, count, seconds } from '../units';
 import { amend, type Place } from '../url';
+import { useZone } from '../zone';
 import { Ask } from './ask';
 import { fittedRange } from './coverage';
 import './home.css';
@@ -18,15 +20,11 @@ import { Charts, Queries } from './queries';
 import { refreshEvery, useRefresh } from './refresh';
 import { inScope, scopeMatchers, scopeSelector } from './scope';
 import { ScopeBar } from './scopebar';
-import { addLatencies, loadCounts, mostServices, type Overview, sum } from './services';
-import { stepsOf } from './steps';
+import { completed, loadCounts, mostServices, type Overview, sum } from './services';
 import { Services } from './table';
 
 // comparisons are the values of the parameter vs. Without it, the comparison range ends where the range begins.
-const comparisons = new Map([
-  ['yesterday', { shift: 86400e3, text: 'the same time yesterday' }],
-  ['week', { shift: 7 * 86400e3, text: 'the same time a week ago' }],
-]);
+const comparisons = ['yesterday', 'week'];
 
 // comparisonShare is the share of the time that the page may spend on finding new patterns. On a large store that costs
 // far more than the rest of a refresh, so most refreshes leave it out.
@@ -36,22 +34,19 @@ const comparisonShare = 0.02;
 export function HomePage({ place }: { place: Place }) {
   const chosen = !!(place.params.get('from') || place.params.get('to'));
   const asked: Range = { from: place.params.get('from') || 'now-6h', to: place.params.get('to') || 'now' };
-  const vs = place.params.get('vs') ?? '';
+  const vs = comparisons.find((name) => name === place.params.get('vs')) ?? '';
   const scope = scopeMatchers();
   // request is equal for addresses that show the same.
-  const request = JSON.stringify([asked, chosen, vs, scope]);
+  const request = JSON.stringify([asked, chosen, vs, scope, useZone()]);
   const [seen, setSeen] = useState<Overview & { request: string; at: number; fitted?: Range; found?: Found }>();
   const range = (!chosen && seen?.fitted) || asked;
   const [turn, setTurn] = useState(0);
-  const { busy, error } = useRefresh(asked, [request, turn], () => {
+  const { busy, error, late } = useRefresh(asked, [request, turn], () => {
     let nextComparison = 0;
     return async (signal) => {
       const at = Date.now();
-      const countsIn = (within: Range) => {
-        const steps = stepsOf(within);
-        if (!(steps.length > 0)) throw new Error(`Invalid time range: ${within.from} to ${within.to}.`);
-        return loadCounts(steps, comparisons.get(vs)?.shift ?? steps.end - steps.start, scope, signal);
-      };
+      if (rangeProblem(asked)) throw new Error(rangeProblem(asked));
+      const countsIn = (within: Range) => loadCounts(stepsOf(within, vs), scope, signal);
       // Each refresh looks at the whole default range, because older lines may arrive at any time.
       const whole = await countsIn(asked);
       const fitted = chosen ? undefined : fittedRange(whole);
@@ -64,7 +59,7 @@ export function HomePage({ place }: { place: Place }) {
           return next.pending ? old : { ...old, ...next, at, fitted };
         });
       show(counts);
-      const overview = await addLatencies(counts, signal);
+      const overview = await completed(counts, signal);
       show(overview);
       const began = performance.now();
       if (!hasComparison(overview) || began < nextComparison) return;
@@ -84,7 +79,8 @@ export function HomePage({ place }: { place: Place }) {
   const refresh = () => setTurn(turn + 1);
   const setRange = ({ from, to }: Range) => amend({ from, to }, false);
   const zoom = (from: number, to: number) => setRange({ from: String(from), to: String(to) });
-  const before = beforeText(seen?.length ?? 0);
+  const length = seen ? seen.asked.end - seen.asked.start : 0;
+  const versusText = (name: string) => (name ? shiftText(name, seen!.asked) : beforeText(length));
   const lines = sum(seen?.services.map((s) => s.lines.sum) ?? []);
   const every = refreshEvery(range);
   const shorter = shortened(error, range);
@@ -92,7 +88,7 @@ export function HomePage({ place }: { place: Place }) {
     <Nearest
       key={seen.at}
       query={scopeSelector(seen.scope) && inScope('*', seen.scope)}
-      start={seen.end - seen.length}
+      start={seen.start}
       end={seen.end}
       show={setRange}
     />
@@ -110,6 +106,11 @@ export function HomePage({ place }: { place: Place }) {
           {seen && ` Showing data from ${clockText(seen.at)}.`}
         </Notice>
       )}
+      {late && seen && (
+        <Notice kind="odd">
+          The refresh is late, and still waits for the store. Showing data from {clockText(seen.at, true)}.
+        </Notice>
+      )}
       {[...new Set([...(seen?.warnings ?? []), ...(seen?.found?.warnings ?? [])])].map((warning) => (
         <Notice kind="odd" key={warning}>
           {warning}{' '}
@@ -122,12 +123,10 @@ export function HomePage({ place }: { place: Place }) {
       ))}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls the region. */}
       <section class="scroll inside" tabIndex={0} aria-label="Services and new patterns">
-        {seen && hasComparison(seen) && (
-          <NewLines found={seen.found} seen={seen} range={range} other={comparisons.get(vs)?.text ?? before} />
-        )}
+        {seen && hasComparison(seen) && <NewLines found={seen.found} seen={seen} other={versusText(vs)} />}
         {!seen && !error && <Waiting rows={8} />}
         {seen?.services.length === 0 && (
-          <Empty scoped={seen.scope.length > 0} range={range} text={spanText(seen.length)}>
+          <Empty scoped={seen.scope.length > 0} range={range} text={spanText(length)}>
             {nearest}
           </Empty>
         )}
@@ -146,22 +145,23 @@ export function HomePage({ place }: { place: Place }) {
                 value={vs}
                 onChange={(e) => amend({ ...range, vs: e.currentTarget.value }, false)}
               >
-                <option value="">{before}</option>
-                {[...comparisons].map(([value, { text }]) => (
-                  <option key={value} value={value}>
-                    {text}
+                {['', ...comparisons].map((name) => (
+                  <option key={name} value={name}>
+                    {versusText(name)}
                   </option>
                 ))}
               </select>
               {every > 0 && (
                 <span class="grow num quiet updated">
+                  {seen.start !== seen.asked.start &&
+                    `From ${dayText(seen.start, seen.end - seen.start, seen.start % 60e3 > 0)}. `}
                   Updated {clockText(seen.at, true)}
                   <span class="extra">, refreshes every {seconds(every / 1e3)}</span>
                 </span>
               )}
             </header>
             {nearest}
-            <Services seen={seen} range={range} zoom={zoom} />
+            <Services seen={seen} zoom={zoom} />
             {seen.services.length >= mostServices && (
               <p class="none quiet">
                 Showing the top {mostServices} services by volume. Find others with <code>service:</code> in the query
@@ -170,7 +170,7 @@ export function HomePage({ place }: { place: Place }) {
             )}
           </section>
         )}
-        {seen && !shorter && <Charts range={range} turn={turn} zoom={zoom} />}
+        {seen && !shorter && <Charts range={range} versus={vs} turn={turn} zoom={zoom} />}
         <Queries range={range} />
       </section>
     </main>

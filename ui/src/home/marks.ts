@@ -1,6 +1,9 @@
 // The two rules that mark a service: it slowed down, or it fell silent. Both compare the service with its own history,
 // so a noisy service or a cron job needs no setting. ui/test/marks.mjs scores them on generated services.
-import type { History } from './steps';
+
+// History has a value for each step of the comparison range, followed by a value for each step of the range itself.
+// A step without lines is 0 in a history of counts, and NaN in a history of percentiles.
+export type History = number[];
 
 // Run is the steps [from, to) of a history.
 export interface Run {

@@ -9,8 +9,8 @@ import { type Level, rankOf, sparkKind, toLevel } from '../level';
 import { Spark } from '../parts';
 import { continued } from '../search/refine';
 import { labelTerm } from '../search/write';
-import { clockText, spanText } from '../span';
-import { local, type Range } from '../time';
+import { clockText, dayText, spanText } from '../span';
+import { local } from '../time';
 import { plural } from '../units';
 import { address } from '../url';
 import { useKeptFocus } from './refresh';
@@ -35,6 +35,8 @@ export interface Found {
   // unlisted counts the new kinds that the store has not named, and sampled is true if it has not read all lines.
   unlisted: number;
   sampled: boolean;
+  // at is the end of the range that was read. Most refreshes keep the patterns.
+  at?: number;
   warnings: string[];
 }
 
@@ -47,7 +49,7 @@ const mostFolded = 6;
 // quarter of the time that has lines stands in for it.
 function timesOf({ label, scope, start, end, shift, known, first, last }: Overview): Compared {
   const query = inScope(`{${label}=~".+"}`, scope);
-  if (known) return { query, from: start, to: end, otherFrom: start - shift, otherTo: Math.min(start, end - shift) };
+  if (known) return { query, from: start, to: end, otherFrom: start - shift, otherTo: end - shift };
   const split = Math.ceil((first + (last - first) / 4) / 1e3) * 1e3;
   return { query, from: split, to: last, otherFrom: Math.floor(first), otherTo: split };
 }
@@ -94,6 +96,7 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
         lines: [...own, ...others].sort((a, b) => rankOf(a) - rankOf(b) || a.since - b.since),
         unlisted: fresh.reduce((n, r) => n + (r.also_count ?? 0) - (r.also?.length ?? 0), 0),
         sampled: progress.of > progress.read,
+        at: seen.end,
         warnings: progress.warnings,
       };
     },
@@ -105,12 +108,11 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
 interface Props {
   found?: Found;
   seen: Overview;
-  range: Range;
   // other names the comparison range.
   other: string;
 }
 
-export function NewLines({ found, seen, range, other }: Props) {
+export function NewLines({ found, seen, other }: Props) {
   const [unfolded, setUnfolded] = useState(false);
   useKeptFocus();
   const { lines, unlisted } = found ?? noneFound;
@@ -122,6 +124,7 @@ export function NewLines({ found, seen, range, other }: Props) {
   const byTime = (list: NewLine[]) => list.sort((a, b) => over(a) - over(b) || a.since - b.since);
   const first = byTime(ranked.slice(0, mostFolded));
   const more = byTime(ranked.slice(mostFolded));
+  const length = seen.end - seen.asked.start;
   const since = first[0]?.since;
   const { otherFrom, otherTo } = timesOf(seen);
   const minutes = Math.round((otherTo - otherFrom) / 60e3);
@@ -130,11 +133,16 @@ export function NewLines({ found, seen, range, other }: Props) {
   const compare = () => {
     if (!seen.known) return openChanged(timesOf(seen), true);
     const { query } = timesOf(seen);
-    const { start, end, shift, length, elapsed } = seen;
+    const { start, end, shift } = seen;
     // The cause of the first new line may be a little earlier, and of many lines the store reads only a sample.
     const from = since ? Math.floor((since - length / 36) / 60e3) * 60e3 : start;
-    const to = Math.min(start + elapsed, since ? from + Math.max(length / 6, 120e3) : end);
-    openChanged({ query, from, to, ...(shift !== end - start && { otherFrom: from - shift, otherTo: to - shift }) });
+    const to = Math.min(end, since ? from + Math.max(length / 6, 120e3) : end);
+    openChanged({
+      query,
+      from,
+      to,
+      ...(shift > Math.ceil(end - start) && { otherFrom: from - shift, otherTo: to - shift }),
+    });
   };
   const searchOf = ({ service, query }: NewLine) => {
     const terms = [scopeSelector(seen.scope), service && labelTerm(seen.label, service)];
@@ -142,8 +150,8 @@ export function NewLines({ found, seen, range, other }: Props) {
   };
   const row = (l: NewLine) => (
     <li key={l.query}>
-      <a href={address('explore', { q: searchOf(l), ...range })} title={searchOf(l)}>
-        <time title={local(l.since)}>{clockText(l.since, true)}</time>
+      <a href={address('explore', { q: searchOf(l), ...seen.linked })} title={searchOf(l)}>
+        <time title={local(l.since)}>{dayText(l.since, length, true)}</time>
         <b class={`lv ${l.level}`}>{l.level}</b>
         <span class="cut" title={l.service}>
           {l.service}
@@ -165,6 +173,7 @@ export function NewLines({ found, seen, range, other }: Props) {
         <p class="quiet">
           not seen in {baseline}, {lines.some(over) ? 'ongoing' : 'earliest'} first
         </p>
+        {found?.at && found.at < seen.end && <span class="num quiet">as of {clockText(found.at, true)}</span>}
       </header>
       <ol class="new">
         {first.map(row)}
@@ -185,7 +194,7 @@ export function NewLines({ found, seen, range, other }: Props) {
         <li key="compare">
           <button type="button" class="else" onClick={compare}>
             <Icon name="git-compare-arrows" />
-            {since ? `What else changed around ${clockText(since)}?` : 'What changed?'}
+            {since ? `What else changed around ${dayText(since, length)}?` : 'What changed?'}
             <span class="quiet">Compare fields, patterns and numbers</span>
           </button>
         </li>

@@ -1,19 +1,19 @@
 // The chart of a saved metric query or search on the first page. Its code is loaded only if there is such a query.
 import { useState } from 'preact/hooks';
-import type { Series } from '../api';
 import { intervalOf, loadByTime } from '../explore/charts/bytime';
 import { Chart, colorOf, labelsOf, seriesName } from '../explore/charts/chart';
 import { type Unit, unitNamed, written } from '../explore/charts/measure';
-import { filled } from '../explore/charts/metric';
+import { filled, summaryOf } from '../explore/charts/summary';
 import { intervalText } from '../explore/charts/title';
 import { withWindow } from '../logql';
 import { meaningOf } from '../saved/meaning';
 import { placeOf, type Saved } from '../saved/saved';
 import { chosen, loadChart } from '../search/pipes';
 import { searchOf } from '../search/refine';
-import { type Range, resolveRange, untilNow } from '../time';
+import { clockText } from '../span';
+import { type Course, loadSteps, type Steps, stepFor, stepsOf, withStep } from '../steps';
+import type { Range } from '../time';
 import { useRefresh } from './refresh';
-import { asker, askSteps, type Steps, stepsOf } from './steps';
 
 // mostNamed is how many series the legend names.
 const mostNamed = 4;
@@ -21,55 +21,61 @@ const mostNamed = 4;
 export interface PanelProps {
   saved: Saved;
   range: Range;
+  // versus is the comparison of the page, on which the start of its range depends.
+  versus: string;
   // turn changes when the user asks for a refresh.
   turn: number;
   zoom: (from: number, to: number) => void;
 }
 
-export function Panel({ saved, range, turn, zoom }: PanelProps) {
+export function Panel({ saved, range, versus, turn, zoom }: PanelProps) {
   const { name, query } = saved;
-  const [shown, setShown] = useState<{ series: Series[]; unit: Unit; per: string; steps: Steps; warnings: string[] }>();
-  const { error } = useRefresh(range, [query, turn], () => async (signal) => {
-    const all = stepsOf(range);
-    const { start, step, elapsed } = all;
-    // The step that has not ended yet would draw a count that falls.
-    const steps = { ...all, end: start + Math.max(1, Math.floor(elapsed / step)) * step };
-    const warnings = new Set<string>();
-    const search = await searchOf(query, start, steps.end, signal);
+  const [shown, setShown] = useState<Course & { unit: Unit; per: string; steps: Steps; at: number }>();
+  const { error, late } = useRefresh(range, [query, versus, turn], () => async (signal) => {
+    const at = Date.now();
+    const steps = stepsOf(range, versus);
+    const search = await searchOf(query, steps.start, steps.end, signal);
     const column = chosen(search?.pipes?.figures ?? [], saved.view?.column);
-    const times = untilNow(resolveRange(range));
-    const interval = intervalOf(search, times);
+    const interval = intervalOf(search, steps);
+    const [step, skips] = stepFor(column ? '' : query, steps, steps.count, 300);
     const load = async (logql: string) => {
+      const text = withStep(logql, interval || step);
       const [found, { counts, unit }] = await Promise.all([
-        interval
-          ? loadByTime(search!, column!, times, signal)
-          : askSteps(asker(signal, warnings), logql, steps).then((series) => ({ series, warnings: [] })),
-        meaningOf(logql, signal),
+        interval ? loadByTime(search!, column!, steps, signal) : loadSteps(logql, steps, step, 'Source=ui', signal),
+        meaningOf(text, signal),
       ]);
-      for (const warning of found.warnings) warnings.add(warning);
-      const [first, last] = interval ? [times.start, times.end] : [start + step, steps.end];
-      const series = counts ? filled(found.series, first, last, interval || step, interval) : found.series;
-      return { series, unit: unitNamed(unit), per: intervalText(logql) };
+      return {
+        ...found,
+        series: counts ? filled(found) : found.series,
+        unit: unitNamed(unit),
+        per: intervalText(text),
+      };
     };
-    const loadColumn = (logql: string) => load(withWindow(logql, `${interval || step}ms`));
     const [found, more] = column
-      ? await loadChart(search!, column, steps, signal, loadColumn)
-      : [await load(query.replace(/\$__(step|auto|interval)/g, `${step}ms`)), []];
-    setShown({ ...found, steps: all, warnings: [...new Set([...warnings, ...more])] });
+      ? await loadChart(search!, column, steps, signal, (logql) => load(withWindow(logql, '$__step')))
+      : [await load(query), skips];
+    signal.throwIfAborted();
+    setShown({ ...found, steps, at, warnings: [...new Set([...found.warnings, ...more])] });
   });
+  const problem = error || (late && 'The refresh is late.');
   const series = shown?.series ?? [];
   const unit = shown?.unit ?? '';
   const names = labelsOf(series);
   const color = colorOf(series);
-  const legend = series.map((s, i) => ({ s, i, last: Number(s.values.at(-1)?.[1]) })).sort((a, b) => b.last - a.last);
+  const legend = series
+    .map((s, i) => ({ s, i, last: summaryOf(s, shown?.per ? shown.partial : undefined).last }))
+    .sort((a, b) => b.last - a.last);
   return (
     <li>
       <h3 class="cut">
-        <a href={placeOf({ ...saved, ...range })} title={query}>
+        <a href={placeOf({ ...saved, ...(shown?.steps.linked ?? range) })} title={query}>
           {name}
         </a>
       </h3>
-      {[error, ...(shown?.warnings ?? [])].map(
+      {[
+        problem && shown ? `${problem} Showing data from ${clockText(shown.at)}.` : error,
+        ...(shown?.warnings ?? []),
+      ].map(
         (text) =>
           text && (
             <p key={text} class="up" role="status">
@@ -80,6 +86,7 @@ export function Panel({ saved, range, turn, zoom }: PanelProps) {
       {shown && series.length ? (
         <Chart
           series={series}
+          partial={shown.partial}
           was={null}
           only={null}
           unit={unit}
@@ -88,7 +95,7 @@ export function Panel({ saved, range, turn, zoom }: PanelProps) {
           onZoom={zoom}
         />
       ) : (
-        !error && <p class="blank quiet">{shown ? 'No data' : 'Loading…'}</p>
+        !error && !shown?.warnings.length && <p class="blank quiet">{shown ? 'No data' : 'Loading…'}</p>
       )}
       <ul class="legend small">
         {legend.slice(0, mostNamed).map(({ s, i, last }) => (

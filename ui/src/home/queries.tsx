@@ -36,8 +36,13 @@ export function Charts(props: Omit<PanelProps, 'saved'>) {
         )}
       </header>
       <ul class="panels">
+        {/* A chart of another range or scope begins empty. */}
         {metrics.slice(0, most).map((saved) => (
-          <Panel key={`${saved.team} ${saved.name}`} saved={{ ...saved, query: inScope(saved.query) }} {...props} />
+          <Panel
+            key={`${saved.team} ${saved.name} ${props.range.from} ${props.range.to} ${inScope(saved.query)}`}
+            saved={{ ...saved, query: inScope(saved.query) }}
+            {...props}
+          />
         ))}
       </ul>
     </section>

@@ -1,22 +1,25 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { stepsOf } from '../steps';
 import type { Range } from '../time';
-import { stepsOf } from './steps';
 
 // refreshEvery returns the pause between two refreshes: a tenth of a step, but 30 seconds at least. It returns 0 for
 // a fixed range in the past.
 export function refreshEvery(range: Range): number {
-  const { step, end } = stepsOf(range);
-  return /^now/.test(range.to) || end > Date.now() ? Math.max(30e3, step / 10) : 0;
+  const { step, asked } = stepsOf(range);
+  return /^now/.test(range.to) || asked.end > Date.now() ? Math.max(30e3, step / 10) : 0;
 }
+
+// lateAfter is how long a refresh may take before the page says that it is late.
+const lateAfter = 15e3;
 
 // Load reads what a part of the page shows.
 type Load = (signal: AbortSignal) => Promise<void>;
 
 // useRefresh calls begin whenever the range or deps change, and runs the Load that it returns: at once, and again
 // after each pause. The pause begins when a load has ended, so loads never overlap. A hidden page loads nothing, and
-// catches up when it is shown. busy is true only during the first load.
+// catches up when it is shown. busy is true only during the first load, and late while a later one is overdue.
 export function useRefresh(range: Range, deps: unknown[], begin: () => Load) {
-  const [state, setState] = useState({ busy: true, error: '' });
+  const [state, setState] = useState<{ busy: boolean; error: string; late?: boolean }>({ busy: true, error: '' });
   // A layout effect lets the store work while the page is painted.
   useLayoutEffect(() => {
     const stop = new AbortController();
@@ -24,11 +27,13 @@ export function useRefresh(range: Range, deps: unknown[], begin: () => Load) {
     const load = begin();
     let timer = 0;
     const run = async () => {
+      timer = window.setTimeout(() => setState((old) => ({ ...old, late: !old.busy })), lateAfter);
       const error = await load(signal).then(
         () => '',
         (e) => String(e.message ?? e),
       );
       if (signal.aborted) return;
+      clearTimeout(timer);
       setState({ busy: false, error });
       const pause = refreshEvery(range);
       if (pause) timer = window.setTimeout(refresh, pause);

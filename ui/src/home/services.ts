@@ -1,11 +1,11 @@
 // The rate, errors and latency of each service, in a time range and in a comparison range of the same length.
-import { json, ns } from '../api';
+import { json, longestRange, ns, type Series } from '../api';
 import type { Unit } from '../explore/charts/measure';
 import { escapeRegExp, quote } from '../logql';
+import { completeSteps, type Steps, timeOf } from '../steps';
 import { type Coverage, loadCoverage } from './coverage';
-import { lastSilence, lastSlowdown, type Run, type Slowdown } from './marks';
+import { type History, lastSilence, lastSlowdown, type Run, type Slowdown } from './marks';
 import { scopeSelector } from './scope';
-import type { History, Steps } from './steps';
 
 // Duration is the field that holds the latency of a service, and the stages that unwrap it.
 interface Duration {
@@ -27,7 +27,7 @@ export interface Counts {
   steps: number[];
   sum: number;
   before: number;
-  // usual is before, scaled up if the oldest line lies within the comparison range.
+  // usual is the sum that earlier lines lead one to expect.
   usual: number;
 }
 
@@ -49,13 +49,14 @@ export interface Service {
   latency?: Latency;
   slow?: Slowdown;
   silent?: Run;
+  // stopped is when a service without lines in the range wrote its last one, rounded up.
+  stopped?: number;
 }
 
 // Overview is what the page shows.
 export interface Overview extends Steps, Coverage {
-  // label names the services, and shift is the time between the comparison range and the range.
+  // label names the services.
   label: string;
-  shift: number;
   // scope has the matchers that all streams meet.
   scope: string[];
   // known is true if the comparison range has lines.
@@ -79,65 +80,106 @@ export const selectorFor = (label: string, names: string[]) =>
 export const p95Query = (selector: string, stages: string, range: string) =>
   `quantile_over_time(0.95, ${selector} ${stages} | __error__="" ${range}) by ()`;
 
-function askServices(only: string, steps: Steps, shift: number, scope: string[], signal: AbortSignal) {
+function askServices(only: string, steps: Steps, scope: string[], signal: AbortSignal) {
   type Answer = { label: string; services: Row[]; warnings?: string[] };
-  const times = { start: ns(steps.start), end: ns(steps.end), step: `${steps.step}ms`, shift: `${shift}ms` };
+  const times = { start: ns(steps.start), end: ns(steps.end), step: `${steps.step}ms`, shift: `${steps.shift}ms` };
   const params = { ...times, scope: scopeSelector(scope), only };
   return json<Answer>('/logstore/api/v1/services', params, signal, 'Source=ui');
 }
 
 // loadCounts reads the services without their latencies. The skip indexes answer that at once.
-export async function loadCounts(steps: Steps, shift: number, scope: string[], signal: AbortSignal): Promise<Overview> {
-  const { label, services: rows, warnings = [] } = await askServices('counts', steps, shift, scope, signal);
+export async function loadCounts(steps: Steps, scope: string[], signal: AbortSignal): Promise<Overview> {
+  const { label, services: rows, warnings = [] } = await askServices('counts', steps, scope, signal);
   const histories = rows.map((row) => row.lines);
-  const coverage = await loadCoverage(steps, shift, scope, histories, signal);
-  const services = rows.map(({ name, bytes, lines, errors }) => ({
-    name,
-    size: bytes,
-    lines: countsOf(steps, coverage, lines),
-    errors: countsOf(steps, coverage, errors ?? lines.map(() => 0)),
-    errorsUnknown: !errors,
-    silent: silenceOf(steps, lines),
-  }));
-  const known = services.some((s) => s.lines.before > 0);
-  return { ...steps, ...coverage, label, shift, scope, known, pending: services.length > 0, services, warnings };
+  const coverage = await loadCoverage(steps, scope, histories, warnings, signal);
+  const known = histories.some((lines) => sum(lines.slice(0, steps.count)) > 0);
+  const seen = { ...steps, ...coverage, label, scope, known, pending: rows.length > 0, services: [], warnings };
+  return { ...seen, services: rows.map((row) => serviceOf(seen, row)) };
 }
 
-// addLatencies completes an overview, which may need lines to be read. If that fails, the overview has a warning.
-export async function addLatencies(counts: Overview, signal: AbortSignal): Promise<Overview> {
-  const { shift, scope, services, warnings } = counts;
+const serviceOf = (seen: Overview, { name, bytes, lines, errors }: Row): Service => ({
+  name,
+  size: bytes,
+  lines: countsOf(seen, lines),
+  errors: countsOf(seen, errors ?? lines.map(() => 0)),
+  errorsUnknown: !errors,
+  silent: silenceOf(seen, lines),
+});
+
+// completed adds the latencies, which may need lines to be read, and the services that have stopped. If either fails,
+// the overview has a warning.
+export async function completed(counts: Overview, signal: AbortSignal): Promise<Overview> {
   if (!counts.pending) return counts;
 
-  const latencies = await askServices('latency', counts, shift, scope, signal).catch((error: Error) => {
+  const failed = (what: string) => (error: Error) => {
     signal.throwIfAborted();
-    return { services: [], warnings: [`Failed to load latencies: ${error.message}`] };
-  });
-  const byName = new Map(latencies.services.map((row) => [row.name, row.latency]));
+    // Only the day before the range can be too long for the store, which has answered for the range itself.
+    return { services: [], warnings: longestRange(error.message) ? [] : [`Failed to load ${what}: ${error.message}`] };
+  };
+  const [latencies, stopped] = await Promise.all([
+    askServices('latency', counts, counts.scope, signal).catch(failed('latencies')),
+    loadStopped(counts, signal).catch(failed('the services that have stopped')),
+  ]);
+  const byName = new Map(counts.services.map((s) => [s.name, s]));
+  for (const { name, latency } of latencies.services) {
+    if (byName.has(name)) byName.set(name, { ...byName.get(name)!, ...latencyOf(counts, latency) });
+  }
+  const none = Array(2 * counts.count).fill(0);
+  for (const { name, at } of stopped.services) {
+    byName.set(name, {
+      ...(byName.get(name) ?? serviceOf(counts, { name, bytes: 0, lines: none, errors: none })),
+      stopped: at,
+    });
+  }
+  const warnings = [counts, latencies, stopped].flatMap((part) => part.warnings ?? []);
+  return { ...counts, pending: false, services: [...byName.values()], warnings };
+}
+
+// loadStopped finds the services that have lines in the day before the range, but none in it, by the index alone.
+async function loadStopped({ label, scope, start, services }: Overview, signal: AbortSignal) {
+  // Beyond the limit, a service that is not listed may well have lines.
+  if (services.length >= mostServices) return { services: [] };
+  const active = services.filter((s) => s.lines.sum).map((s) => escapeRegExp(s.name));
+  const query = scopeSelector([`${label}=~".+"`, `${label}!~${quote(active.join('|'))}`, ...scope]);
+  const params = {
+    query,
+    start: ns(start - 86400e3),
+    end: ns(start),
+    step: 300,
+    targetLabels: label,
+    limit: mostServices - active.length,
+  };
+  type Answer = { data: { result: Series[] }; warnings?: string[] };
+  const { data, warnings } = await json<Answer>('/loki/api/v1/index/volume_range', params, signal, 'Source=ui');
   return {
-    ...counts,
-    pending: false,
-    services: services.map((s) => ({ ...s, ...latencyOf(counts, byName.get(s.name)) })),
-    warnings: [...warnings, ...(latencies.warnings ?? [])],
+    warnings,
+    services: data.result.map((s) => ({ name: s.metric[label], at: Math.ceil(s.values.at(-1)![0]) * 1e3 })),
   };
 }
 
-function countsOf({ count, start, end }: Steps, { coveredBefore }: Coverage, history: History): Counts {
+function countsOf(seen: Overview, history: History): Counts {
+  const { count, known, covered, coveredBefore } = seen;
   const steps = history.slice(count);
   const before = sum(history.slice(0, count));
-  return { steps, sum: sum(steps), before, usual: (before * (end - start)) / coveredBefore };
+  if (known && coveredBefore >= covered / 4)
+    return { steps, sum: sum(steps), before, usual: (before * covered) / coveredBefore };
+  // A young store has little or nothing to compare with, so the first quarter of its time in the range stands in.
+  const first = Math.max(seen.first, seen.start);
+  const early = steps.filter((_, i) => timeOf(seen, i) < first + (seen.end - first) / 4);
+  const share = (timeOf(seen, early.length) - first) / (seen.end - first);
+  return { steps, sum: sum(steps), before, usual: sum(early) / share };
 }
-
-export const completeSteps = ({ elapsed, step }: Steps) => Math.max(0, Math.floor(elapsed / step));
 
 // inRange counts the steps of a run from the start of the range, and drops a run that ended before the range.
 const inRange = <T extends Run>({ count }: Steps, run?: T) =>
   run && run.to > count ? { ...run, from: run.from - count, to: run.to - count } : undefined;
 
-// A silence lasts two steps and two minutes at least, since agents send their lines with a delay.
+// A silence lasts two steps and two minutes at least, since agents send their lines with a delay. A first step that is
+// cut short is none by itself.
 function silenceOf(steps: Steps, lines: History) {
   const complete = steps.count + completeSteps(steps);
-  const run = lastSilence(lines.slice(0, complete), Math.max(2, 120e3 / steps.step));
-  return inRange(steps, run);
+  const run = inRange(steps, lastSilence(lines.slice(0, complete), Math.max(2, 120e3 / steps.step)));
+  return run && run.to > Math.sign(steps.start % steps.step) ? run : undefined;
 }
 
 function latencyOf(steps: Steps, duration: Row['latency']): Pick<Service, 'latency' | 'slow'> {
@@ -150,7 +192,10 @@ function latencyOf(steps: Steps, duration: Row['latency']): Pick<Service, 'laten
   const unit = duration.unit ?? '';
   // A rise by less than 10 ms is no slowdown. Without a unit, the rise must only be more than the rounding.
   const leastRise = tenMilliseconds[unit] ?? (p95.some((v) => v % 1) ? 0.002 : 2);
-  return { latency: { ...duration, unit, steps: values, last }, slow: inRange(steps, lastSlowdown(p95, leastRise)) };
+  const slow = inRange(steps, lastSlowdown(p95, leastRise));
+  // It takes two good steps to end a slowdown, and steps without a value are not good.
+  if (slow && values.slice(slow.to).filter((v) => v >= 0).length < 2) slow.to = steps.count;
+  return { latency: { ...duration, unit, steps: values, last }, slow };
 }
 
 // changeText says how a number moved: "new", "14×", "+7 %".

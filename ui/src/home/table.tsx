@@ -6,8 +6,8 @@ import { anyError } from '../level';
 import { Axis, Name, Spark } from '../parts';
 import { labelTerm } from '../search/write';
 import { SortHead } from '../sort';
-import { clockText } from '../span';
-import { local, type Range } from '../time';
+import { dayText } from '../span';
+import { completeSteps, timeOf } from '../steps';
 import { bytes, count, plural, short } from '../units';
 import { address } from '../url';
 import { Choose, chosen, serviceSort } from './choose';
@@ -15,7 +15,7 @@ import { useDrag } from './drag';
 import type { Run } from './marks';
 import { useKeptFocus } from './refresh';
 import { inScope } from './scope';
-import { changeText, completeSteps, type Overview, p95Query, type Service, selectorFor } from './services';
+import { changeText, type Overview, p95Query, type Service, selectorFor } from './services';
 import { errorsRose, isFailing } from './trouble';
 
 // firstRows is how many services are listed until the user asks for all, so that the charts below stay in reach.
@@ -30,14 +30,17 @@ export function rateText(perSecond: number): string {
 
 interface Props {
   seen: Overview;
-  range: Range;
   zoom: (from: number, to: number) => void;
 }
 
 // Services is the table of the services. All its charts have the same time axis, and those of errors the same scale.
-export function Services({ seen, range, zoom }: Props) {
+export function Services({ seen, zoom }: Props) {
   const [most, setMost] = useState(firstRows);
-  const { start, end, services } = seen;
+  const { step, services } = seen;
+  // All bars have the same width. The first and the last one are paler if they are cut short.
+  const start = Math.floor(seen.start / step) * step;
+  const end = start + seen.count * step;
+  const [first, last] = [seen.start, seen.end].map((at) => `${at % step ? 100 / seen.count : 0}%`);
   const drag = useDrag(start, end, zoom);
   useKeptFocus();
   const rows = chosen(services, seen);
@@ -55,7 +58,7 @@ export function Services({ seen, range, zoom }: Props) {
   return (
     <>
       <Choose matching={rows.length} all={services.length} />
-      <table class="overview" style={drag.style}>
+      <table class="overview" style={{ ...drag.style, '--first': first, '--last': last }}>
         <thead>
           <tr>
             {head('service', 'Service', '')}
@@ -82,7 +85,7 @@ export function Services({ seen, range, zoom }: Props) {
         </thead>
         <tbody>
           {rows.slice(0, most).map((s) => (
-            <Row key={s.name} service={s} seen={seen} range={range} mostErrors={mostErrors} handlers={drag.handlers} />
+            <Row key={s.name} service={s} seen={seen} mostErrors={mostErrors} handlers={drag.handlers} />
           ))}
         </tbody>
       </table>
@@ -101,22 +104,25 @@ export function Services({ seen, range, zoom }: Props) {
 interface RowProps {
   service: Service;
   seen: Overview;
-  range: Range;
   mostErrors: number;
   handlers: ReturnType<typeof useDrag>['handlers'];
 }
 
-function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
-  const { name, lines, errors, latency, slow, silent } = service;
-  const { label, scope, start, end, step, shift, known } = seen;
+function Row({ service, seen, mostErrors, handlers }: RowProps) {
+  const { name, lines, errors, latency, slow, silent, stopped } = service;
+  const { label, scope, start, end, step, shift, known, linked } = seen;
   const selector = selectorFor(label, [name]);
-  const explore = (q: string, { from, to } = range) => address('explore', { q: inScope(q, scope), from, to });
-  // The steps before the first one are those of the comparison range.
-  const timeOf = (i: number) => (i < 0 ? end - shift : start) + i * step;
-  const timeText = (i: number) =>
-    Math.abs(end - timeOf(i)) < 86400e3 ? clockText(timeOf(i)) : local(timeOf(i)).slice(5, 16);
-  const during = ({ from, to }: Run) =>
-    to < completeSteps(seen) ? `${timeText(from)}–${timeText(to)}` : `since ${timeText(from)}`;
+  const explore = (q: string, { from, to } = linked) => address('explore', { q: inScope(q, scope), from, to });
+  const timeText = (at: number) => dayText(at, end - at);
+  // Nothing is known about a gap between the two ranges. A run that no step of the range precedes may have begun there.
+  const began = ({ from }: Run, first = 0) =>
+    from > first || shift <= Math.ceil(end - start) ? timeOf(seen, from) : undefined;
+  const during = ({ to }: Run, from?: number) => {
+    if (to >= completeSteps(seen)) return `since ${from ? timeText(from) : `before ${timeText(start)}`}`;
+    return `${from ? `${timeText(from)}–` : 'until '}${timeText(timeOf(seen, to))}`;
+  };
+  // The index places the lines of a chunk evenly over its time, so only an end before the range is one.
+  const silentSince = (silent && began(silent)) || (stopped! < start ? stopped : undefined);
   const share = (i: number) => `${(100 * Math.max(0, i)) / seen.count}%`;
   const trend = (style: string, chart: ComponentChildren, run?: Run) => (
     <td class={`trend ${style}`}>
@@ -128,22 +134,25 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
   );
   const rate = (1e3 * lines.sum) / seen.covered;
   const rateBefore = (1e3 * lines.before) / seen.coveredBefore;
-  const rose = known && (errorsRose(service) || (errors.sum > 0 && !errors.before));
+  const rose = errorsRose(service) || (known && errors.sum > 0 && !errors.before);
   const troubled = rose || isFailing(service);
   const search = labelTerm(label, name);
-  // The lines of a service that wrote nothing in the range are in the comparison range.
-  const withLines = lines.sum ? range : { from: String(start - shift), to: range.to };
+  // lastLines is the range around the last lines before a silence, or all the time in which they may be.
+  const margin = Math.max(step, stopped ? 300e3 : 0);
+  const lastLines = silentSince
+    ? { from: `${silentSince - 2 * margin}`, to: `${silentSince + margin}` }
+    : { from: `${Math.floor(start - Math.max(shift, stopped ? 86400e3 : 0))}`, to: `${Math.ceil(timeOf(seen, 1))}` };
   const p95Text = (value: number) => written(Number(value.toPrecision(2)), latency?.unit ?? '', value >= 1e6);
   const compare = ({ from, to }: Run) =>
     openChanged({
       query: inScope(`{${label}=~".+"}`, scope),
-      from: timeOf(Math.max(0, from)),
-      to: Math.min(timeOf(to), Date.now()),
+      from: timeOf(seen, Math.max(0, from)),
+      to: timeOf(seen, to),
     });
   return (
     <tr>
       <td>
-        <a class="svc" href={explore(search, withLines)}>
+        <a class="svc" href={explore(search, lines.sum ? linked : lastLines)}>
           <Name>{name}</Name>
         </a>
         {slow && (
@@ -153,7 +162,14 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
             title="The p95 was far above its usual value. Show what changed"
             onClick={() => compare(slow)}
           >
-            slow {during(slow)}
+            slow{' '}
+            {during(
+              slow,
+              began(
+                slow,
+                latency!.steps.findIndex((v) => v >= 0),
+              ),
+            )}
             <span class="quiet extra">
               {p95Text(slow.usual)} → {p95Text(slow.slow)}
             </span>
@@ -163,14 +179,12 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
           <a
             class="state odd"
             title="No lines for much longer than usual. Show the last lines"
-            href={explore(search, {
-              from: String(timeOf(silent.from - 1) - step),
-              to: String(timeOf(silent.from - 1) + 2 * step),
-            })}
+            href={explore(search, lastLines)}
           >
-            silent {during(silent)}
+            silent {during(silent, silentSince)}
           </a>
         )}
+        {stopped && !silent && <span class="state quiet">no lines since {timeText(stopped)}</span>}
       </td>
       {trend('extra', <Spark values={lines.steps} kind="i" label={plural(lines.sum, 'line')} />, silent)}
       <td class="num" title={plural(lines.sum, 'line')}>
@@ -209,7 +223,7 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
         )}
       </td>
       <td class={`num extra ${rose ? 'up' : 'quiet'}`} title={`${count(errors.before)} in the comparison range`}>
-        {known ? changeText(errors.sum, errors.usual) : '–'}
+        {known ? changeText(errors.sum, (errors.before * seen.covered) / seen.coveredBefore) : '–'}
       </td>
       {trend(
         'extra',
@@ -224,7 +238,7 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
         {latency ? (
           <a
             class={slow && slow.to > latency.last ? 'slow' : ''}
-            title={`p95 of ${latency.name}, ${timeText(latency.last)}–${timeText(latency.last + 1)}${latency.unit ? '' : '. The field has no unit'}`}
+            title={`p95 of ${latency.name}, ${timeText(timeOf(seen, latency.last))}–${timeText(timeOf(seen, latency.last + 1))}${latency.unit ? '' : '. The field has no unit'}`}
             href={explore(p95Query(selector, latency.stages, '[$__step]'))}
           >
             {p95Text(latency.steps[latency.last])}

@@ -1,6 +1,6 @@
 // Which services need attention first.
-import { completeSteps, type Service, sum } from './services';
-import type { Steps } from './steps';
+import { completeSteps, timeOf } from '../steps';
+import { type Overview, type Service, sum } from './services';
 
 export const errorsRose = ({ errors }: Service) => errors.sum >= 2 * errors.usual + 10;
 
@@ -10,18 +10,18 @@ const errorShare = ({ errors, lines }: Service) => errors.sum / (lines.sum + 100
 // isFailing tells whether a service has many errors, however long it has had them.
 export const isFailing = (service: Service) => errorShare(service) >= 0.05;
 
-// recentErrors scales the errors of the last steps up to the whole range. These steps cover at least a minute, and the
+// recentErrors scales the errors of the last steps up to the time with lines. These steps cover at least a minute, and the
 // time in which the service logs three errors on average, so that a gap between rare errors is not taken for their end.
-function recentErrors({ errors }: Service, steps: Steps): number {
-  const length = Math.ceil(Math.max(60e3 / steps.step, (3 * steps.count) / errors.sum));
+function recentErrors({ errors }: Service, steps: Overview): number {
+  const length = Math.ceil(Math.max(60e3, (3 * steps.covered) / errors.sum) / steps.step);
   const from = Math.max(0, completeSteps(steps) - length);
-  return (sum(errors.steps.slice(from)) * steps.count) / (steps.elapsed / steps.step - from);
+  return (sum(errors.steps.slice(from)) * steps.covered) / Math.min(steps.covered, steps.end - timeOf(steps, from));
 }
 
 // trouble ranks ongoing trouble above trouble that has ended. Within each, rising errors come first, then slow and
 // silent services. Rising errors go by the rise and not by the ratio: one error where there was none comes after a
 // thousand where there were ten. All others go by their share of errors.
-export function trouble(service: Service, steps: Steps): number {
+export function trouble(service: Service, steps: Overview): number {
   const { errors, slow, silent } = service;
   const recent = recentErrors(service, steps);
   const errorsGoOn = recent > errors.sum / 4;

@@ -40,5 +40,19 @@ export async function loadByTime(search: Search, column: Figure, times: Times, s
   const series = [...found.values()].filter(({ values }) => values.sort((a, b) => a[0] - b[0]).length);
   if (cut) warnings.push(`The chart shows only the ${rows.length} highest values.`);
   if (series.splice(mostSeries).length) warnings.push(`The chart shows only the top ${mostSeries} groups.`);
-  return { kind: 'series' as const, entries: [], series, stats: {}, warnings };
+  const points = pointsOf(series, times, intervalOf(search, times));
+  return { kind: 'series' as const, entries: [], series, stats: {}, warnings, ...points };
+}
+
+// pointsOf adds the intervals for which a table has no row. Where the clocks change, its days are an hour off the
+// multiples of their length.
+function pointsOf(series: Series[], { start, end }: Times, step: number) {
+  const known = series.flatMap(({ values }) => values.map(([t]) => t * 1e3));
+  const times = new Map<number, number>();
+  const indexOf = (t: number) => (t - known[0]) / step;
+  for (let i = Math.floor(indexOf(start) + 1 / 12); i <= indexOf(end) - 1 / 12; i++) times.set(i, known[0] + i * step);
+  for (const t of known) times.set(Math.round(indexOf(t)), t);
+  const shareOf = (t: number) => Math.round(Math.min(end, t + step) - Math.max(start, t)) / step;
+  const partial = new Map([...times.values()].filter((t) => shareOf(t) < 1).map((t) => [t / 1e3, shareOf(t)]));
+  return { points: [...times.values()].map((t) => t / 1e3), partial };
 }

@@ -1,43 +1,47 @@
 // The time that is compared with the one on the screen: the same length before it, or the same time a day before.
-import { useEffect, useState } from 'preact/hooks';
-import { queryRange, type Series } from '../../api';
+import type { Times } from '../../api';
 import { logPart } from '../../logql';
 import { spanText } from '../../span';
+import { type Course, loadSteps, shiftOf, shiftText } from '../../steps';
+import { untilNow } from '../../time';
 import type { Shown } from '../shown';
 import type { Asked } from '../asked';
+import { useLoad } from '../load';
 import { loadBars, type Bar } from './bars';
 import { loadByTime } from './bytime';
 import { allLevels } from '../fields/levels';
 
-const day = 86400e3;
+export const versusText = (versus: Asked['versus'], times: Times) =>
+  (versus === 'yesterday' ? shiftText(versus, times).replace('the s', 'S') : `Previous ${spanText(times.end - times.start)}`);
 
-export const offsetOf = (versus: Asked['versus'], start: number, end: number) => (versus === 'yesterday' ? Math.ceil(Math.round(end - start) / day) * day : Math.round(end - start));
+// Before is what the other time had. problems are the warnings of the store, or why it gave no answer.
+interface Before { bars?: Bar[]; course?: Course; problems?: string[] }
 
-export const versusText = (versus: Asked['versus'], start: number, end: number) =>
-  (versus === 'yesterday' ? (offsetOf(versus, start, end) > day ? `${offsetOf(versus, start, end) / day} days earlier` : 'Same time yesterday') : `Previous ${spanText(end - start)}`);
+async function loadBefore(shown: Shown, versus: Asked['versus'], signal: AbortSignal): Promise<Before> {
+  const { step, interval } = shown, { start, end } = untilNow(shown), log = logPart(shown.query);
+  // The intervals of a table must lie on each other, also where the clocks change.
+  const shift = shiftOf(versus, shown.whole), by = interval ? Math.ceil((shift - interval / 12) / interval) * interval : shift;
+  const times = { start: start - by, end: end - by }, moved = (t: number) => Math.round(t * 1e3 + by) / 1e3;
+  if (shown.answer.kind === 'series') {
+    const found: Course = await (interval ? loadByTime(shown.search!, shown.column!, times, signal) : loadSteps(shown.asked, times, step, 'Source=ui', signal));
+    const series = found.series.map((s) => ({ ...s, values: s.values.map(([t, v]): [number, string] => [moved(t), v]) }));
+    const partial = new Map([...found.partial!].map(([t, share]) => [moved(t), share]));
+    return { course: { ...found, series, points: found.points!.map(moved), partial }, problems: found.warnings };
+  }
+  if (!log) return {};
+  const { bars, warnings } = await loadBars(allLevels(log), times.start, times.end, step, 'Source=logvolhist', signal);
+  return { bars: bars.map((b) => ({ ...b, start: b.start + by, end: b.end + by })), problems: warnings };
+}
 
 // useBefore loads what the other time had, moved to where it is compared.
-export function useBefore(shown: Shown | null, versus: Asked['versus']): { bars: Bar[] | null; series: Series[] | null } {
-  const [found, set] = useState<{ tag: string; bars: Bar[] | null; series: Series[] | null } | null>(null);
-  const tag = `${shown?.tag} ${shown?.query}`;
-  useEffect(() => {
-    if (!shown || !versus) { set(null); return; }
-    const stop = new AbortController(), { start, end, step, query, interval } = shown;
-    // The intervals of both times must lie on each other.
-    const by = Math.ceil(offsetOf(versus, start, end) / (interval ?? 1)) * (interval ?? 1), times = { start: start - by, end: end - by };
-    const log = logPart(query);
-    if (shown.answer.kind === 'series') {
-      (interval ? loadByTime(shown.search!, shown.column!, times, stop.signal) : queryRange({ query, ...times, step: `${step / 1e3}` }, 'Source=ui', stop.signal)).then((a) => set({
-        tag, bars: null, series: a.series.map((s) => ({ ...s, values: s.values.map(([t, v]): [number, string] => [t + by / 1e3, v]) })),
-      }), () => undefined);
-    } else if (log) {
-      loadBars(allLevels(log), start - by, end - by, step, 'Source=logvolhist', stop.signal).then((bars) => set({
-        tag, series: null, bars: bars.map((b) => ({ ...b, start: b.start + by, end: b.end + by })),
-      }), () => undefined);
-    }
-    return () => stop.abort();
-  }, [tag, versus]);
-  return found && found.tag === tag ? found : { bars: null, series: null };
+export function useBefore(shown: Shown, versus: Asked['versus']): Before {
+  const tag = `${shown.tag} ${shown.query} ${versus}`;
+  const { data } = useLoad(async (signal) => {
+    const found: Before = versus ? await loadBefore(shown, versus, signal).catch((e) => ({ problems: [e.message] })) : {};
+    signal.throwIfAborted();
+    return { ...found, tag };
+  }, [tag]);
+  return data?.tag === tag ? data : {};
 }
 
 // change says how a number moved: "new", "7×" or "+4 %". up marks what rose so much that one should look at it.

@@ -1,10 +1,10 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { levels, type Level } from '../../level';
 import { openChanged, type Compared } from '../../changed/open';
-import { beforeText } from '../../span';
+import { beforeText, ticks, tickText } from '../../span';
 import { between, local } from '../../time';
 import { count, plural, short } from '../../units';
-import { clock, instant, useZone } from '../../zone';
+import { useZone } from '../../zone';
 import { levelName, linesOf, sum, totals, type Bar } from './bars';
 import { Menu } from '../menu';
 import { isBad, rise } from './rise';
@@ -12,23 +12,6 @@ import { perText } from './title';
 import './histogram.css';
 
 const said = (counts: Bar['counts'], bars: Bar[]) => levels.filter((l) => counts[l]).map((l) => `${levelName(l, bars)} ${count(counts[l]!)}`).join(', ') || 'no lines';
-
-// ticks are the times to write below the bars: round ones of the zone's clocks, about so many.
-export function ticks(start: number, end: number, n: number): number[] {
-  const day = 86400e3;
-  const steps = [1, 2, 5, 10, 50, 100, 200, 500, 1e3, 2e3, 5e3, 10e3, 15e3, 30e3, 60e3, 120e3, 300e3, 600e3, 900e3, 1800e3, 3600e3, 2 * 3600e3, 3 * 3600e3, 6 * 3600e3, 12 * 3600e3, day, 2 * day, 7 * day, 14 * day, 30 * day, 90 * day, 365 * day];
-  const step = steps.find((s) => (end - start) / s <= n) ?? 365 * day;
-  const out = [];
-  for (let shown = Math.ceil(+clock(start) / step) * step; instant(shown) <= end; shown += step) if (instant(shown) >= start) out.push(instant(shown));
-  return out;
-}
-
-// tickText is as short as the span allows; where a day begins, it is the date.
-export function tickText(ms: number, span: number): string {
-  const text = local(ms, true);
-  if (text.slice(11) === '00:00:00.000') return text.slice(5, 10);
-  return span < 5e3 ? text.slice(17) : span < 600e3 ? text.slice(11, 19) : text.slice(11, 16);
-}
 
 // during says a time of today without its date.
 const during = (start: number, end: number) => between(start, end).replace(new RegExp(`^${local(Date.now()).slice(0, 10)} `), '').replace(/:00(?= to|$)/g, '');
@@ -76,9 +59,8 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
     const box = plot.current!.getBoundingClientRect();
     return start + span * Math.min(1, Math.max(0, (e.clientX - box.left) / box.width));
   };
-  // What is drawn over ends at round times, as far as one can see a difference.
-  const unit = [60e3, 10e3, 1e3, 100, 1].find((u) => u <= (3 * span) / width) ?? 1;
-  const round = (ms: number) => Math.min(end, Math.max(start, Math.round(ms / unit) * unit));
+  // What is drawn over ends where a bar does, so that its number of lines is known.
+  const round = (ms: number) => bars.find((b) => ms < (b.start + b.end) / 2)?.start ?? end;
   const barAt = (ms: number) => { const i = bars.findIndex((b) => ms < b.end); return i < 0 ? bars.length - 1 : i; };
   const zoomBar = (i: number) => { if (bars[i]) zoom(...linesOf(bars, bars[i].start, bars[i].end)); };
   const key = (e: KeyboardEvent) => {
@@ -97,8 +79,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
   const [a, b] = drag ? [Math.min(...drag), Math.max(...drag)] : [0, 0];
   const tip = drag ? during(a, b) : bar ? `${during(bar.start, bar.end)}: ${said(shown[at], bars)}` : '';
   const up = kept ? null : rise(bars);
-  // inside counts the lines of the bars that lie in the chosen time for the most part.
-  const inside = bars.reduce((n, x, i) => (Math.min(b, x.end) - Math.max(a, x.start) > (x.end - x.start) / 2 ? n + sum(shown[i]) : n), 0);
+  const inside = bars.reduce((n, x, i) => (x.start >= a && x.end <= b ? n + sum(shown[i]) : n), 0);
   return (
     <section class="histogram" aria-label="Lines over time: errors and warnings above, all others below">
       <div class="levels" role="group" aria-label="Levels">
@@ -119,7 +100,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
           if (!pressed.current || !drag) return;
           pressed.current = false;
           const to = timeOf(e);
-          if (Math.abs(e.clientX - from.current) < clickDistance(e)) {
+          if (Math.abs(e.clientX - from.current) < clickDistance(e) || round(to) === drag[0]) {
             setDrag(null);
             zoomBar(barAt(to));
             return;
@@ -131,7 +112,7 @@ export function Histogram({ bars, was, kept, adds, pick, zoom, changed, compared
         }}>
         {most.map((n, i) => n > 0 && <span key={i} class={`most${i ? ' low' : ''}`}>{short(n)}</span>)}
         {bars.map((x, i) => (
-          <div key={x.start} class={`column${i === at ? ' on' : ''}`} data-start={x.start} data-end={x.end} data-lines={sum(shown[i])} style={{ left: `${share(x.start)}%`, width: `${share(x.end) - share(x.start)}%` }}>
+          <div key={x.start} class={`column${i === at ? ' on' : ''}${x.end > Date.now() ? ' partial' : ''}`} data-start={x.start} data-end={x.end} data-lines={sum(shown[i])} style={{ left: `${share(x.start)}%`, width: `${share(x.end) - share(x.start)}%` }}>
             {[true, false].map((bad, k) => most[k] > 0 && <Stack key={k} counts={shown[i]} bad={bad} most={most[k]} all={lane(shown[i], bad)} />)}
           </div>
         ))}

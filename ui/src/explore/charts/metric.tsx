@@ -1,11 +1,13 @@
+import { LogRangeExpr } from '@grafana/lezer-logql';
 import { useMemo, useState } from 'preact/hooks';
 import { keyOf, type Series } from '../../api';
 import { Icon } from '../../icons/icon';
-import { addMatcher, addStage, logPart, quote, selectorOf } from '../../logql';
+import { addMatcher, logPart, parse, quote } from '../../logql';
 import { Name } from '../../parts';
 import { seriesGroups } from '../../search/pipes';
 import type { Search } from '../../search/refine';
 import { SortHead, sortOf } from '../../sort';
+import type { Course } from '../../steps';
 import { local } from '../../time';
 import { amend, param } from '../../url';
 import type { Asked } from '../asked';
@@ -19,29 +21,27 @@ import { save } from '../lines/download';
 import { unitNamed, written } from './measure';
 import { Pick } from '../pick';
 import { Controls } from './controls';
+import { filled, summaryOf } from './summary';
 import { intervalText, titleOf } from './title';
 
-interface Row { i: number; name: string; min: number; mean: number; max: number; last: number; at: number; change: number; before: number | null }
 type By = 'name' | 'min' | 'mean' | 'max' | 'last' | 'change';
 
 const maxRows = 2000;
 
 const heads: [By, string][] = [['min', 'Min'], ['mean', 'Average'], ['max', 'Max'], ['last', 'Last'], ['change', 'Change']];
 
-const meanOf = (s: Series) => { const all = s.values.map(([, v]) => Number(v)).filter(Number.isFinite); return all.reduce((a, b) => a + b, 0) / (all.length || 1); };
-
-function rowsOf(series: Series[], was: Series[] | null, names: string[]): Row[] {
-  const before = new Map((was ?? []).map((s) => [keyOf(s), meanOf(s)]));
-  return series.map((s, i) => {
-    const all = s.values.map(([, v]) => Number(v)), finite = all.filter(Number.isFinite), mean = meanOf(s), old = was ? before.get(keyOf(s)) ?? 0 : null;
-    return { i, name: seriesName(s.metric, names), min: finite.reduce((a, b) => Math.min(a, b), Infinity), mean, max: finite.reduce((a, b) => Math.max(a, b), -Infinity), last: all.at(-1) ?? NaN, at: s.values.at(-1)?.[0] ?? 0, before: old, change: old === null ? 0 : old > 0 ? mean / old : Infinity };
-  });
-}
-
-// linesOf are the lines that a series was made of, as far as the query says it.
-function linesOf(query: string, s: Series): string {
-  let log = (logPart(query) ?? '{}').replace(/\s*\|\s*unwrap[\s\S]*$/, '');
-  for (const [name, value] of Object.entries(s.metric)) log = new RegExp(`[{,]\\s*${name}\\s*[=!]`).test(selectorOf(log) ?? '') || name === 'service_name' ? addMatcher(log, name, '=', value) : addStage(log, `| ${name}=${quote(value)}`);
+// linesOf are the lines that a series was made of, as far as the query says it. names are the labels of all series: a series
+// that lacks one has counted the lines without it. Of an unwrapped field, only the values that can be read were counted.
+function linesOf(query: string, s: Series, names: string[]): string {
+  const cursor = parse(query).cursor();
+  while (cursor.type.id !== LogRangeExpr && cursor.next());
+  const [selector, stages, unwrap] = ['Selector', 'PipelineExpr', 'UnwrapExpr'].map((name) => cursor.node.getChild(name)).map((n) => (n ? query.slice(n.from, n.to) : ''));
+  const isNumber = (name: string, zero: string) => `${name} >= ${zero} or ${name} < ${zero}`;
+  let log = [selector, stages, unwrap.replace(/unwrap\s+(?:(\w+)\s*\(\s*)?(\w+)(?:\s*\))?/, (_, conversion, name) => isNumber(name, !conversion ? '0' : conversion === 'bytes' ? '0B' : '0s'))].filter(Boolean).join(' ');
+  for (const name of names) {
+    const value = s.metric[name] ?? '', ofStream = new RegExp(`[{,]\\s*${name}\\s*[=!]`).test(selector) || name === 'service_name';
+    log = ofStream && value && !new RegExp(`label_format.*\\b${name}\\s*=`, 's').test(stages) ? addMatcher(log, name, '=', value) : `${log} | ${name}=${quote(value)}`;
+  }
   return log;
 }
 
@@ -50,31 +50,28 @@ const csv = (series: Series[]) => {
   return [['time', ...names.map(csvCell), 'value'].join(','), ...series.flatMap((s) => s.values.map(([t, v]) => [new Date(t * 1e3).toISOString(), ...names.map((n) => csvCell(s.metric[n] ?? '')), v].join(',')))].join('\n') + '\n';
 };
 
-// filled puts zeros where series have no value, from the first to the last step. Where the clocks change, the days of a
-// table are an hour off these steps. A table has no interval that begins at the end.
-export function filled(all: Series[], start: number, end: number, step: number, ofTable?: number): Series[] {
-  const one = all[0]?.values[0]?.[0] * 1e3, times = new Map<number, number>();
-  if (!(one && step > 0)) return all;
-  const last = Math.min(end, Date.now()) - (ofTable ? step / 12 : 0);
-  for (let i = Math.ceil((start - one) / step); one + i * step <= last; i++) times.set(i, Math.round(one + i * step) / 1e3);
-  if (ofTable) for (const s of all) for (const [t] of s.values) times.set(Math.round((t * 1e3 - one) / step), t);
-  const sorted = [...times.values()].sort((a, b) => a - b);
-  return all.map((s) => { const there = new Map(s.values); return { ...s, values: sorted.map((t): [number, string] => [t, there.get(t) ?? '0']) }; });
-}
-
-interface Props { shown: Shown; edited: Search | null; fields: Field[]; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string, change?: Partial<Asked>) => void }
+interface Props { shown: Shown; edited: Search | null; fields: Field[]; was: Course | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string, change?: Partial<Asked>) => void }
 
 // Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
 export function Metric({ shown, edited, fields, was: other, compare, actions, panel, zoom, run }: Props) {
-  const { query, answer, start, end, step, interval, search, column, meaning, rule } = shown, groups = seriesGroups(search?.pipes);
+  const { query, answer, start, end, search, column, meaning, rule } = shown, groups = seriesGroups(search?.pipes);
   const [copied, setCopied] = useState('');
-  const [series, was] = useMemo(() => (meaning?.counts ? [filled(answer.series, start, end, step, interval), other && filled(other, start, end, step, interval)] : [answer.series, other]), [answer.series, other]);
+  const [series, was] = useMemo(() => (meaning?.counts ? [filled(answer), other && filled(other)] : [answer.series, other && other.series]), [answer.series, other]);
   const sort = sortOf<By>(['name', ...heads.map(([by]) => by)], 'max'), picked = param('series');
   const unit = unitNamed(meaning?.unit), names = useMemo(() => labelsOf(series, meaning?.groups), [series]), color = useMemo(() => colorOf(series), [series]);
+  // Only counts have an average. The mean of other values would weigh a quiet step as much as a busy one.
+  const measure = meaning?.counts ? 'mean' : 'max', addsUp = intervalText(query) !== '';
   const rows = useMemo(() => {
+    const before = new Map(was?.map((s) => [keyOf(s), summaryOf(s, addsUp ? other?.partial : undefined)[measure]]));
+    const all = series.map((s, i) => {
+      const own = summaryOf(s, addsUp ? answer.partial : undefined), old = was && (before.get(keyOf(s)) ?? 0);
+      return { ...own, i, name: seriesName(s.metric, names), before: old, change: old === null ? 0 : old > 0 ? own[measure] / old : Infinity };
+    });
     const way = sort.down ? -1 : 1, by = sort.by;
-    return rowsOf(series, was, names).sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
+    return all.sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
   }, [series, was, sort.by, sort.down]);
+  const columns = heads.filter(([by]) => (by === 'change' ? was : by !== 'mean' || by === measure));
+  const labels = useMemo(() => [...new Set([...meaning?.groups ?? [], ...series.flatMap((s) => Object.keys(s.metric))])], [series]);
   // The address names the series, since another time range has them at other positions.
   const only = useMemo(() => {
     const keys = new Set(picked.split('\n')), found = series.flatMap((s, i) => (keys.has(keyOf(s)) ? [i] : []));
@@ -90,7 +87,7 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
   // A rule with OR draws whichever aggregate fired.
   const drawn = (!rule?.op && rule?.aggregate) || column?.name;
   const grouped = groups.map((g) => g.name).join(' and '), title = column ? drawn + (grouped && ` by ${grouped}`) : titleOf(query);
-  const showLines = async (s: Series) => run(search ? await linesOfRow(search, groups.map((g) => s.metric[g.label!] ?? ''), shown) : linesOf(query, s), search ? { tab: 'lines' } : {});
+  const showLines = async (s: Series) => run(search ? await linesOfRow(search, groups.map((g) => s.metric[g.label!] ?? ''), shown) : linesOf(query, s, labels), search ? { tab: 'lines' } : {});
   return (
     <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">
       <header class="top"><h2>{title || 'Series'} <span class="quiet">{intervalText(query)}</span></h2><span class="grow" />{actions}<Controls asked={shown.asked} search={edited} fields={fields} run={run} />{compare}
@@ -102,20 +99,20 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
           {param('group') && rule.groups && <button class="b quiet" onClick={() => amend({ group: '' }, false)}>Show all groups</button>}
         </p>
       )}
-      <Chart limit={rule?.op ? rule.limit : undefined} series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
+      <Chart limit={rule?.op ? rule.limit : undefined} series={series} partial={answer.partial} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
       {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series. The table lists {series.length > maxRows ? `the first ${maxRows}, and the download contains ` : ''}all of them.</p>}
-      <table class="values">
-        <thead><tr>{head('name', names.map((n) => groups.find((g) => g.label === n)?.name ?? n).join(', ') || 'series', false)}{heads.filter(([by]) => by !== 'change' || was).map(([by, text]) => head(by, text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
+      <table class={`values ${measure}`}>
+        <thead><tr>{head('name', names.map((n) => groups.find((g) => g.label === n)?.name ?? n).join(', ') || 'series', false)}{columns.map(([by, text]) => head(by, by === 'change' && measure === 'max' ? 'Change of max' : text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
         <tbody>
           {rows.slice(0, maxRows).map((r) => {
-            const by = r.before === null ? null : change(r.mean, r.before);
+            const by = r.before === null ? null : change(r[measure], r.before);
             const value = (v: number, title?: string) => <td class="num" title={title ?? String(v)}>{Number.isFinite(v) ? written(v, unit) : '–'}</td>;
             return (
               <tr key={r.i} style={{ '--c': `var(${color(r.i)})` }}>
                 <td><button class="series" aria-pressed={!only || only.has(r.i)} title={`${JSON.stringify(series[r.i].metric)}\nShow only this series. Click again to show all.`} onClick={(e) => pick(r.i, e.ctrlKey || e.metaKey)}><Name>{r.name}</Name></button></td>
-                {value(r.min)}{value(r.mean)}{value(r.max)}{value(r.last, local(r.at * 1e3))}
+                {value(r.min)}{measure === 'mean' && value(r.mean)}{value(r.max)}{value(r.last, local(r.at * 1e3))}
                 {by && <td class={`num ${by.up ? 'up' : 'quiet'}`}>{by.text}</td>}
-                <td class="num">{(search || logPart(query)) && <button class="b quiet" title="Show the lines of this series" data-adds={search ? undefined : `→ ${linesOf(query, series[r.i])}`} onClick={() => showLines(series[r.i])}><Icon name="text-search" />Lines</button>}</td>
+                <td class="num">{(search || logPart(query)) && <button class="b quiet" title="Show the lines of this series" data-adds={search ? undefined : `→ ${linesOf(query, series[r.i], labels)}`} onClick={() => showLines(series[r.i])}><Icon name="text-search" />Lines</button>}</td>
               </tr>
             );
           })}
