@@ -153,9 +153,9 @@ func filtersIn[T syntax.LabelFilter](filter syntax.LabelFilter) []T {
 	case T:
 		return []T{f}
 	case *syntax.AndFilter:
-		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
+		return append(filtersIn[T](f.Left), filtersIn[T](f.Right)...)
 	case *syntax.OrFilter:
-		return slices.Concat(filtersIn[T](f.Left), filtersIn[T](f.Right))
+		return append(filtersIn[T](f.Left), filtersIn[T](f.Right)...)
 	}
 	return nil
 }

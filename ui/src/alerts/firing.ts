@@ -87,8 +87,8 @@ export function useFiring(scope: string[] = []) {
     alerts.sort((a, b) => Date.parse(a.activeAt) - Date.parse(b.activeAt));
     return { key, alerts, warnings: body.warnings ?? [] };
   };
-  const { data, error } = usePoll(load, 30000, [key]);
+  const { data, error, late } = usePoll(load, 30000, [key]);
   const { alerts = [], warnings = [] } = data?.key === key ? data : {};
-  const doubt = error ?? warnings.join(' ');
+  const doubt = late ? 'The store has not answered yet.' : (error ?? warnings.join(' '));
   return { alerts, undelivered: warnings.some(isUndelivered), missed: warnings.some(wasUndelivered), doubt };
 }
