@@ -1,6 +1,6 @@
 import { json, request } from '../api';
 import { ago } from '../time';
-import { usePoll, type Poll } from './poll';
+import { usePoll, type Poll, showRefusal } from './poll';
 import { Section, Use } from './section';
 
 interface Member { id: string; state: string; address: string; timestamp: string; registered_timestamp: string; zone: string; tokens: number[]; version?: string }
@@ -36,7 +36,7 @@ export function MembersPart({ poll, compacts }: { poll: Poll<Ring>; compacts: bo
   const members = poll.data?.shards ?? [], part = shares(members), now = poll.data?.now ?? '', at = Date.parse(now);
   const forget = async (id: string) => {
     if (!confirm(`Forget ${id}? Do this only if it will not come back. Its tokens move to the other members.`)) return;
-    await request(path, { forget: id }, { method: 'POST', redirect: 'manual' }).catch(() => undefined);
+    await request(path, { forget: id }, { method: 'POST', redirect: 'manual' }).catch(showRefusal);
     poll.again();
   };
   const versions = new Set(members.map((m) => m.version ?? ''));

@@ -41,3 +41,7 @@ export function Outdated({ poll: { error, late, at, again }, what }: { poll: Pol
 
 // orNone answers what a store without a part of itself has of it.
 export const orNone = <T,>(answer: Promise<T>, none: T) => answer.catch((e) => { if (e instanceof LokiError && e.status === 404) return none; throw e; });
+
+// showRefusal tells why the store has refused an action. After a 404 nothing is left to do, and the next poll shows an
+// unreachable store.
+export const showRefusal = (e: LokiError) => e.status >= 400 && e.status !== 404 && alert(e.message);

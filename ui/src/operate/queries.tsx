@@ -3,7 +3,7 @@ import { useFeatures } from '../features';
 import { local } from '../time';
 import { bytes, seconds } from '../units';
 import { address } from '../url';
-import { orNone, usePoll, type Poll } from './poll';
+import { orNone, usePoll, type Poll, showRefusal } from './poll';
 import { Section } from './section';
 
 export interface Running { id: string; tenant: string; query: string; type: string; start: string; end: string; since: string; source?: string; queued: boolean; bytes_read: number }
@@ -22,7 +22,7 @@ const span = (q: Running) => (q.start === q.end ? `at ${local(Date.parse(q.end))
 
 // QueriesPart lists what runs at this moment, with a way to stop it.
 export function QueriesPart({ poll }: { poll: Poll<Running[]> }) {
-  const stop = async (id: string) => { await request(`/logstore/api/v1/queries/${encodeURIComponent(id)}`, {}, { method: 'DELETE' }).catch(() => undefined); poll.again(); };
+  const stop = async (id: string) => { await request(`/logstore/api/v1/queries/${encodeURIComponent(id)}`, {}, { method: 'DELETE' }).catch(showRefusal); poll.again(); };
   const all = poll.data ?? [], tenants = new Set(all.map((q) => q.tenant)).size > 1, mayStop = useFeatures()?.manage !== false;
   return (
     <Section id="queries" title="Running queries" scope="read" poll={poll}>
