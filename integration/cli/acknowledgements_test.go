@@ -90,6 +90,7 @@ func TestWritersNeedAnAcknowledgement(t *testing.T) {
 			dir := t.TempDir()
 			config := "-config.file=" + harness.WriteFile(t, dir, "config.yaml", fmt.Sprintf(senderConfig, dir, gateway.URL))
 			rules := harness.WriteFile(t, dir, "rules.yaml", senderRules)
+			synced := harness.WriteFile(t, dir, "synced.yaml", senderRules)
 			lines := harness.WriteFile(t, dir, "shop.log", "order paid\n")
 			p := harness.NewProcess(t, dir, config)
 			p.Start()
@@ -116,6 +117,7 @@ func TestWritersNeedAnAcknowledgement(t *testing.T) {
 			}{
 				{args: []string{"push", "-label", "app=pushed", lines}, appears: "pushed"},
 				{args: []string{"rules", "set", "added", rules}, appears: "added"},
+				{args: []string{"rules", "sync", "-write", synced}, appears: "synced"},
 				{args: []string{"rules", "delete", "outdated"}, vanishes: "outdated"},
 				{args: []string{"delete", "create", "-since=1h", `{app="erased"}`}, appears: "erased"},
 				{args: []string{"delete", "cancel", request}, vanishes: "mistaken"},
