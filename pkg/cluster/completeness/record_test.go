@@ -62,6 +62,16 @@ func TestRecordWithAnUnfinishedStop(t *testing.T) {
 	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
 }
 
+// TestRecordOfAMemberThatProves reads and writes the field that release 0.15.0 does not have.
+func TestRecordOfAMemberThatProves(t *testing.T) {
+	golden, err := os.ReadFile("testdata/record-1-proves.json")
+	require.NoError(t, err)
+	r, err := parseRecord(goldenKey, golden)
+	require.NoError(t, err)
+	require.True(t, r.Proves)
+	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
+}
+
 // TestRecordWithABoundedGap reads and writes the fields that release 0.12.0 does not have.
 func TestRecordWithABoundedGap(t *testing.T) {
 	golden, err := os.ReadFile("testdata/record-1-until.json")
