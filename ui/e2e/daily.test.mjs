@@ -159,7 +159,7 @@ test('a number has its percentiles, and its chart any function', async () => {
   await page.getByLabel('Function').selectOption('Maximum');
   const highest = groups(orders, ({ zone }) => zone).map(([, all]) => Math.max(...all.map(({ ms }) => ms / 1000)));
   await shows(
-    '.values td:nth-child(3)',
+    '.values td:nth-child(4)',
     highest.toSorted((a, b) => b - a).map((s) => seconds(s)),
   );
   await page.getByLabel('Function').selectOption('Sum');

@@ -37,7 +37,6 @@ await page.addInitScript((zone) => {
 const numberIn = (text) => Number(/[\d,]+/.exec(text)[0].replaceAll(',', ''));
 const row = (name) => page.locator('.overview tbody tr', { has: page.getByRole('link', { name, exact: true }) });
 const services = (params) => open(page, `services?${new URLSearchParams(params)}`);
-const heads = () => page.locator('.values th').allTextContents();
 
 // listed waits until Explore says that it has found so many lines.
 const listed = (n) =>
@@ -139,7 +138,7 @@ test('the lines of a series are those that it counted, and only a count has an a
     const labels = JSON.stringify({ customer });
     const series = page.locator('.values tr', { has: page.locator(`[title^='${labels}']`) });
     await series.waitFor();
-    assert.ok(!(await heads()).includes('Average'));
+    assert.equal(await series.locator('td.num').nth(1).textContent(), '–');
     await click(series.getByRole('button', { name: 'Lines' }));
     await listed(within(range.from, range.to, (l) => isError(l) && l.customer === customer && l.took !== '?'));
   }

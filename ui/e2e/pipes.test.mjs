@@ -159,7 +159,7 @@ test('p95 by route, as a table, as a chart, and on the first page', async () => 
   await page.getByRole('heading', { name: 'p95(duration) by route' }).waitFor();
   await choose('Function', 'Maximum');
   await page.getByRole('heading', { name: 'max(duration) by route' }).waitFor();
-  assert.equal(await page.locator('.values td:nth-child(3)').first().textContent(), '2.37 s');
+  assert.equal(await page.locator('.values td:nth-child(4)').first().textContent(), '2.37 s');
   assert.deepEqual(await look(page, 'pipes-chart'), []);
   await button('Save or share').click();
   await input('Save this query as').fill('Slowest');

@@ -34,7 +34,7 @@ test('a request on one time axis, and a number of it drawn over all the time', a
   await page.getByRole('menuitem', { name: 'Chart took over time' }).click();
   await page.locator('.values .series').waitFor();
   assert.equal(await written(), 'avg_over_time({service_name="auth"} | logfmt | unwrap duration(took) | __error__="" [$__step]) by ()');
-  assert.deepEqual(await page.locator('.values td.num').allTextContents().then((all) => [all[0], all[1]]), ['20 ms', '800 ms']);
+  assert.deepEqual(await page.locator('.values td.num').allTextContents().then((all) => [all[0], all[2]]), ['20 ms', '800 ms']);
   assert.deepEqual([params().get('from'), params().get('to')], [String(start), String(end)]);
   await page.goBack();
   await page.locator('.trace li').first().waitFor();

@@ -65,12 +65,12 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
     const before = new Map(was?.map((s) => [keyOf(s), summaryOf(s, addsUp ? other?.partial : undefined)[measure]]));
     const all = series.map((s, i) => {
       const own = summaryOf(s, addsUp ? answer.partial : undefined), old = was && (before.get(keyOf(s)) ?? 0);
-      return { ...own, i, name: seriesName(s.metric, names), before: old, change: old === null ? 0 : old > 0 ? own[measure] / old : Infinity };
+      return { ...own, mean: measure === 'mean' ? own.mean : NaN, i, name: seriesName(s.metric, names), before: old, change: old === null ? 0 : old > 0 ? own[measure] / old : Infinity };
     });
     const way = sort.down ? -1 : 1, by = sort.by;
     return all.sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
   }, [series, was, sort.by, sort.down]);
-  const columns = heads.filter(([by]) => (by === 'change' ? was : by !== 'mean' || by === measure));
+  const columns = heads.filter(([by]) => by !== 'change' || was);
   const labels = useMemo(() => [...new Set([...meaning?.groups ?? [], ...series.flatMap((s) => Object.keys(s.metric))])], [series]);
   // The address names the series, since another time range has them at other positions.
   const only = useMemo(() => {
@@ -101,7 +101,7 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
       )}
       <Chart limit={rule?.op ? rule.limit : undefined} series={series} partial={answer.partial} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
       {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series. The table lists {series.length > maxRows ? `the first ${maxRows}, and the download contains ` : ''}all of them.</p>}
-      <table class={`values ${measure}`}>
+      <table class="values">
         <thead><tr>{head('name', names.map((n) => groups.find((g) => g.label === n)?.name ?? n).join(', ') || 'series', false)}{columns.map(([by, text]) => head(by, by === 'change' && measure === 'max' ? 'Change of max' : text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
         <tbody>
           {rows.slice(0, maxRows).map((r) => {
@@ -110,7 +110,7 @@ export function Metric({ shown, edited, fields, was: other, compare, actions, pa
             return (
               <tr key={r.i} style={{ '--c': `var(${color(r.i)})` }}>
                 <td><button class="series" aria-pressed={!only || only.has(r.i)} title={`${JSON.stringify(series[r.i].metric)}\nShow only this series. Click again to show all.`} onClick={(e) => pick(r.i, e.ctrlKey || e.metaKey)}><Name>{r.name}</Name></button></td>
-                {value(r.min)}{measure === 'mean' && value(r.mean)}{value(r.max)}{value(r.last, local(r.at * 1e3))}
+                {value(r.min)}{value(r.mean, measure === 'mean' ? undefined : 'Only counts have an average over steps.')}{value(r.max)}{value(r.last, local(r.at * 1e3))}
                 {by && <td class={`num ${by.up ? 'up' : 'quiet'}`}>{by.text}</td>}
                 <td class="num">{(search || logPart(query)) && <button class="b quiet" title="Show the lines of this series" data-adds={search ? undefined : `→ ${linesOf(query, series[r.i], labels)}`} onClick={() => showLines(series[r.i])}><Icon name="text-search" />Lines</button>}</td>
               </tr>
