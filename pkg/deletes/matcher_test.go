@@ -13,7 +13,9 @@ import (
 	"logstore/pkg/model"
 )
 
-func filterOfShop(t *testing.T, stages string) *Filter { return filterOf(t, `{app="shop"} `+stages, 0, 1000) }
+func filterOfShop(t *testing.T, stages string) *Filter {
+	return filterOf(t, `{app="shop"} `+stages, 0, 1000)
+}
 
 // TestManyFiltersAgainstPlain compares a matcher of many filters with each filter alone.
 func TestManyFiltersAgainstPlain(t *testing.T) {
