@@ -88,7 +88,8 @@ func TestWritersNeedAnAcknowledgement(t *testing.T) {
 			defer gateway.Close()
 
 			dir := t.TempDir()
-			config := "-config.file=" + harness.WriteFile(t, dir, "config.yaml", fmt.Sprintf(senderConfig, dir, gateway.URL))
+			settings := fmt.Sprintf(senderConfig, dir, gateway.URL)
+			config := "-config.file=" + harness.WriteFile(t, dir, "config.yaml", settings)
 			rules := harness.WriteFile(t, dir, "rules.yaml", senderRules)
 			synced := harness.WriteFile(t, dir, "synced.yaml", senderRules)
 			lines := harness.WriteFile(t, dir, "shop.log", "order paid\n")

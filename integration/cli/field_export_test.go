@@ -38,7 +38,8 @@ func TestFieldsAreExportedWhole(t *testing.T) {
 	stream := map[string]any{"stream": map[string]string{"app": "pay"}, "values": values}
 	body, err := json.Marshal(map[string]any{"streams": []any{stream}})
 	require.NoError(t, err)
-	status, text := harness.Asked(t, http.DefaultClient, http.MethodPost, p.URL+"/loki/api/v1/push", "", "", string(body))
+	route := p.URL + "/loki/api/v1/push"
+	status, text := harness.Asked(t, http.DefaultClient, http.MethodPost, route, "", "", string(body))
 	require.Equal(t, http.StatusNoContent, status, text)
 
 	export := func(q string) (int, string) {

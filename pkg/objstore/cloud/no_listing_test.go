@@ -38,7 +38,9 @@ func TestS3RetriesWhatIsNoListing(t *testing.T) {
 		require.Equal(t, []string{"a"}, keys, body)
 	}
 
-	empty := odd(t, nil, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<ListBucketResult/>") })
+	empty := odd(t, nil, func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, "<ListBucketResult/>")
+	})
 	require.NoError(t, empty.List(t.Context(), "", func(objstore.ObjectInfo) error { return io.EOF }))
 }
 

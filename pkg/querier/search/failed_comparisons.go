@@ -149,9 +149,10 @@ func filtersErrors(stages []syntax.Stage) bool {
 
 // filtersIn returns the conditions of one type that a label filter combines.
 func filtersIn[T syntax.LabelFilter](filter syntax.LabelFilter) []T {
-	switch f := filter.(type) {
-	case T:
+	if f, ok := filter.(T); ok {
 		return []T{f}
+	}
+	switch f := filter.(type) {
 	case *syntax.AndFilter:
 		return append(filtersIn[T](f.Left), filtersIn[T](f.Right)...)
 	case *syntax.OrFilter:

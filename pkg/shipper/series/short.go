@@ -53,7 +53,7 @@ func Shorten(f *boltindex.File, p *schema.PeriodConfig, day int64, tenants []str
 	for _, tenant := range tenants {
 		set, setErr := DecodeSet(f, p, tenant, day)
 		rows, err := ReadChunkRows(f, tenant, day)
-		if err = errors.Join(setErr, err); err != nil {
+		if err := errors.Join(setErr, err); err != nil {
 			return nil, err
 		}
 		if b, err = appendTenant(decbuf.AppendString(b, tenant), set, rows, day); err != nil {
@@ -109,7 +109,8 @@ func OpenShort(b []byte) (_ *Short, err error) {
 	for len(d.B) > 0 {
 		s.tenants[d.Text()] = shortTenant{entries: d.Section(), chunks: d.Section(), labels: d.Section()}
 	}
-	return s, s.end(&d)
+	err = s.end(&d)
+	return s, err
 }
 
 // end returns the fault of a decoder. It compares the checksum after each read, because a mapped file that was cut or

@@ -59,7 +59,8 @@ func storeWithFate(t *testing.T, rnd *rand.Rand, fate string) (s smallStore, hid
 		amended("\n  - {from: 2026-01-01", fmt.Sprintf(period, "2025-01-01", "first")+"\n  - {from: 2026-01-11")
 	s.flush("8 bob")
 	require.NoError(t, os.RemoveAll(filepath.Join(first, "__logstore__"))) // The flush marks each period's directory.
-	if rnd.IntN(2) == 0 {                                                  // The directory of a period that has not begun may be empty.
+	// The directory of a period that has not begun may be empty.
+	if rnd.IntN(2) == 0 {
 		s = s.amended("\ncompactor:", fmt.Sprintf(period, "2200-01-01", "next")+"\ncompactor:")
 	}
 	if rnd.IntN(2) == 0 {
