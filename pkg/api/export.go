@@ -86,7 +86,7 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 	span := in.interval(defaultSince)
 	req = engine.LogRequest{Direction: in.direction(), Limit: in.int("limit", 0)}
 	_, req.Categorize = encodingFlags(r)
-	if r.Form.Has("q") {
+	if r.Form.Has("q") && !r.Form.Has("query") {
 		opts.fields = in.fieldList(&req)
 	} else {
 		req.Query = in.query()

@@ -39,7 +39,8 @@ test('the errors of each format are counted or unknown, with a few requests for 
   }
   assert.equal(cells.get('healthy')[0], '0');
   assert.equal(cells.get('plain')[0], 'unknown');
-  assert.ok(asked.length <= 10, asked.join('\n'));
+  // A young store costs three of them: its oldest line in two ranges, and the services that have stopped.
+  assert.ok(asked.length <= 11, asked.join('\n'));
 });
 
 test('the count of errors leads to as many lines, which the histogram counts as errors', async () => {

@@ -129,7 +129,8 @@ test('series have names, units and a way to their lines', async () => {
   assert.deepEqual(await page.locator('.values .series').evaluateAll((all) => all.map((b) => b.getAttribute('aria-pressed'))), ['true', 'false']);
   await shot(page, 'series');
   await series.filter({ hasText: 'orders' }).getByRole('button', { name: 'Lines' }).click();
-  await row('deadline').first().waitFor();
+  await row('served').first().waitFor();
+  assert.equal(await row('deadline').count(), 0, 'the series has not counted lines without a duration');
   assert.match(await written(), /^\{env="shop", service_name="orders"\} \| json/);
 });
 

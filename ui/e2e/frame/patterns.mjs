@@ -94,21 +94,22 @@ test('an ID in a path leads to its top values, a duration keeps its unit, and ea
     lines.map((line, i) => [nano(logins.from + i + 1), line]),
   );
   const row = (name) => page.getByRole('row', { name }).waitFor();
+  const ofTable = (name) => page.getByRole('region', { name: 'Results' }).getByRole('button', { name });
   await open(page, find('service:till', { ...logins, tab: 'patterns' }));
   await click(button('Values of products'));
   await row(/^4711 2$/);
-  await click(button('Statistics'));
+  await click(ofTable('Statistics'));
   await row(/^3 4,711 .* 10,237$/);
 
   await open(page, find('service:till', { ...logins, tab: 'patterns' }));
   await click(button('Values of duration_ms'));
   await row(/^3 100.5 ms .* 250.5 ms 451.5 ms$/);
-  await click(button('Top values'));
+  await click(ofTable('Top values'));
   await row(/^100.5 2$/);
 
   await open(page, find('service:till | top method', logins));
   await row(/^GET 3$/);
-  assert.equal(await button(/^(Statistics|Top values)$/).count(), 0);
+  assert.equal(await ofTable(/^(Statistics|Top values)$/).count(), 0);
 });
 
 test('a word of a line offers the values of its wildcard, and is filtered by a plain term', async () => {
