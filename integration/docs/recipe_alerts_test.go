@@ -111,22 +111,39 @@ func testRule(r *recipe) {
 }
 
 func auditRules(r *recipe) {
-	const address, rule = "https://logs.example.com", `groups:
-  - name: shop
-    rules:
-      - alert: Refused
-        expr: sum(count_over_time({app="shop"} |= "refused" [5m])) > 0
-`
-	inCI, inCron := r.next(address, r.store.URL), r.next(address, r.store.URL, "0 7 * * * ", "")
+	inCron := r.next(storeOfRules, r.store.URL, "0 7 * * * ", "")
 	r.store.Start()
-	r.write("rules/shop.yaml", rule)
+	r.write("rules/shop.yaml", refusedRule)
 	r.run("logstore rules set shop rules/shop.yaml")
-	require.Contains(r, r.run(strings.TrimSpace(inCI)+" || echo status $?"), "status 3")
 	harness.Eventually(r.T, patience, "the store has the rule", func() bool {
 		return strings.Contains(r.run(inCron), "Refused")
 	})
 
 	r.push("app=shop", time.Minute, "paid")
-	r.run(inCI)
 	require.Empty(r, r.run(inCron))
+}
+
+const storeOfRules, refusedRule = "https://logs.example.com", `groups:
+  - name: shop
+    rules:
+      - alert: Refused
+        expr: sum(count_over_time({app="shop"} |= "refused" [5m])) > 0
+`
+
+func deployRules(r *recipe) {
+	job := r.next(storeOfRules, r.store.URL)
+	r.store.Start()
+	r.write("rules/shop.yaml", refusedRule)
+	r.write("rules/shop_test.yaml", `rule_files: [shop.yaml]
+tests:
+- input_lines: [{stream: '{app="shop"}', lines: [{at: 1m, line: refused}]}]
+  alert_rule_test: [{eval_time: 2m, alertname: Refused, exp_alerts: [{}]}]
+`)
+	r.write("job.sh", job)
+	require.Contains(r, r.run("sh -e job.sh || echo status $?"), "status 3", "the audit finds no stream")
+	require.Contains(r, r.run("logstore rules sync rules/"), "1 group to add")
+
+	r.push("app=shop", time.Minute, "paid")
+	r.run(job)
+	require.Contains(r, r.run("logstore rules sync rules/"), "0 groups to add, 0 to change, 0 to remove")
 }

@@ -94,6 +94,7 @@ var recipes = map[string]map[string]func(*recipe){
 		"Alert on the rows of a table":              alertOnRows,
 		"Alert when any host goes silent":           alertOnSilence,
 		"Alert when a job has not logged for a day": alertOnAge,
+		"Deploy rules from git":                     deployRules,
 		"Find rules that cannot fire":               auditRules,
 		"Notify only on weekdays":                   notifyOnWeekdays,
 		"Test a rule":                               testRule,

@@ -76,7 +76,16 @@ func (a *API) listRules(w http.ResponseWriter, r *http.Request, id string) error
 	if err != nil {
 		return withRuleWarnings(ruleError(err), warnings)
 	}
-	return writeRules(w, groups, append(warnings, a.deps.Ruler.DeliveryWarnings(r.Context(), id)...))
+	var comments []string
+	marksFiles := r.URL.Query().Has(rules.MarkFiles)
+	for _, namespace := range slices.Sorted(maps.Keys(groups)) {
+		for _, g := range groups[namespace] {
+			if g.InFile && marksFiles {
+				comments = append(comments, rules.FileComment(namespace, g.Name))
+			}
+		}
+	}
+	return writeRules(w, groups, append(warnings, a.deps.Ruler.DeliveryWarnings(r.Context(), id)...), comments...)
 }
 
 func (a *API) getRuleGroup(w http.ResponseWriter, r *http.Request, id string) error {
@@ -151,8 +160,8 @@ func withRuleWarnings(err error, warnings []string) error {
 	return err
 }
 
-// writeRules answers with YAML. Warnings are comments before it.
-func writeRules(w http.ResponseWriter, v any, warnings []string) error {
+// writeRules answers with YAML. Warnings are comments before it, and other comments follow it.
+func writeRules(w http.ResponseWriter, v any, warnings []string, comments ...string) error {
 	text, err := rules.Marshal(v)
 	if err != nil {
 		return err
@@ -160,14 +169,7 @@ func writeRules(w http.ResponseWriter, v any, warnings []string) error {
 	for _, warning := range warnings {
 		text = append([]byte(rules.WarningComment+warning+"\n"), text...)
 	}
-	namespaces, _ := v.(map[string][]rules.Group)
-	for _, namespace := range slices.Sorted(maps.Keys(namespaces)) {
-		for _, g := range namespaces[namespace] {
-			if g.InFile {
-				text = append(text, rules.FileComment(namespace, g.Name)...)
-			}
-		}
-	}
+	text = append(text, strings.Join(comments, "")...)
 	w.Header().Set("Content-Type", "application/yaml")
 	_, err = w.Write(text)
 	return ignoreGone(err)

@@ -151,6 +151,9 @@ func mapping(n *yaml.Node, known map[string]bool, what string) (map[string]posit
 // WarningComment begins each line with a warning before the YAML of a listing. Commands of other releases look for it.
 const WarningComment = "# Warning: "
 
+// MarkFiles is the parameter that asks a listing for FileComment. Loki ignores it.
+const MarkFiles = "mark_files"
+
 // FileComment returns the line after the YAML of a listing that marks a group with InFile. Commands of other releases
 // look for it.
 func FileComment(namespace, group string) string {

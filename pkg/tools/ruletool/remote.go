@@ -24,6 +24,8 @@ type remoteFlags struct {
 	json  bool
 	// opened is kept, so that all requests of a command share a connection.
 	opened *client.Client
+	// listing has the parameters of each GET.
+	listing url.Values
 }
 
 // register adds the flags of every client, and the former names of -addr and -org-id.
@@ -53,9 +55,12 @@ func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, bo
 	for _, p := range parts {
 		path += "/" + url.PathEscape(p)
 	}
-	text, _, err := c.Do(ctx, client.Request{
-		Method: method, Path: path, Body: body, Header: http.Header{"Content-Type": {"application/yaml"}},
-	})
+	r := client.Request{Method: method, Path: path, Body: body}
+	r.Header = http.Header{"Content-Type": {"application/yaml"}}
+	if method == http.MethodGet {
+		r.Query = s.listing
+	}
+	text, _, err := c.Do(ctx, r)
 	return text, client.Advise(err)
 }
 

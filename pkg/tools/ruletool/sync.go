@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -129,6 +130,7 @@ func (s *syncer) read(paths []string) error {
 
 // changes compares the groups of the files with the store. The result is sorted by namespace and group.
 func (s *syncer) changes(ctx context.Context, io *cli.IO) (changes []*Change, _ error) {
+	s.listing = url.Values{rules.MarkFiles: {"true"}}
 	stored, listing, err := s.storedGroups(ctx, io)
 	if err != nil {
 		return nil, err
