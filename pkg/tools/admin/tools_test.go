@@ -255,7 +255,14 @@ func TestMigrate(t *testing.T) {
 			to := b.writeConfig(dir, fmt.Sprintf(v13, c.store))
 			text := b.on(cli.ExitOK, "migrate", "-to.config.file="+to)
 			require.Contains(t, text, "would be indexed")
-			text = b.on(cli.ExitOK, "migrate", "-to.config.file="+to, "-write", "-verify")
+			code, text, notes := b.run("migrate", "-config.file="+b.config, "-config.expand-env",
+				"-to.config.file="+to, "-write", "-verify")
+			require.Equal(t, cli.ExitOK, code, notes)
+			if same {
+				require.Contains(t, notes, "still has the old index tables index/index_20463/ to index/index_20465/")
+			} else {
+				require.Empty(t, notes)
+			}
 			require.Contains(t, text, "verified: all days have the same chunks and entries on both sides")
 			require.Contains(t, text, "2026-01-10  acme")
 			copied := 0
