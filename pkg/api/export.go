@@ -86,7 +86,8 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 	span := in.interval(defaultSince)
 	req = engine.LogRequest{Direction: in.direction(), Limit: in.int("limit", 0)}
 	_, req.Categorize = encodingFlags(r)
-	if r.Form.Has("q") && !r.Form.Has("query") {
+	// The web page sends both parameters, for a store without rows. Beside query, any other q is ignored.
+	if r.Form.Has("q") && (!r.Form.Has("query") || listsFields(r.Form.Get("q"))) {
 		opts.fields = in.fieldList(&req)
 	} else {
 		req.Query = in.query()
@@ -123,6 +124,11 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 			"or HTTP/1.1 (in nginx: proxy_http_version 1.1)"))
 	}
 	return req, opts, in.err
+}
+
+func listsFields(text string) bool {
+	q, err := search.Parse(text)
+	return err == nil && q.StreamsFields()
 }
 
 // fieldList reads the search q, and makes req the request for its lines.

@@ -39,7 +39,7 @@ test('the errors of each format are counted or unknown, with a few requests for 
   }
   assert.equal(cells.get('healthy')[0], '0');
   assert.equal(cells.get('plain')[0], 'unknown');
-  // A young store costs three of them: its oldest line in two ranges, and the services that have stopped.
+  // Two of them find the oldest line of this young store, and one finds the services that have stopped.
   assert.ok(asked.length <= 11, asked.join('\n'));
 });
 
