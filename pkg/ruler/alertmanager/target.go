@@ -25,6 +25,9 @@ const (
 	smallBodyBytes = 4 << 10
 	// cutOffAttempts is how often in a row a body must lose its connection to count as too large.
 	cutOffAttempts = 4
+	// probeEvery is how many failing batches there are for each one that asks whether the Alertmanager is up. In strict
+	// turns with that question, a balancer could send each body to its dead backend.
+	probeEvery = 4
 	// drainTime bounds how long queued alerts are sent at shutdown.
 	drainTime = 5 * time.Second
 )
@@ -37,6 +40,7 @@ type target struct {
 	queue    *queue
 	cancel   context.CancelFunc
 	failing  bool // the last request failed: further failures are not logged
+	outages  int  // the number of batches in a row that have ended as in an outage
 	health   health
 }
 
@@ -93,12 +97,14 @@ func (t *target) drain(ctx context.Context) {
 }
 
 // sendBatch sends the oldest alerts of the queue in their order, in as many requests as their size needs. It returns
-// false in an outage. If a request fails while the Alertmanager is up, its body may be the cause. So it is split, and
-// an alert that fails alone waits behind all others.
+// false in an outage. If requests keep failing while the Alertmanager is up, their body may be the cause. So it is
+// split, and an alert that fails alone waits behind all others.
 func (t *target) sendBatch(ctx context.Context) bool {
 	left := t.queue.take(batchSize)
 	defer t.queue.finish()
 	defer func() { t.n.metrics.length.WithLabelValues(t.n.tenant, t.name).Set(float64(t.queue.len())) }()
+	t.outages++
+	probes := t.outages%probeEvery == 0
 	var arrived, failed []*Alert
 	defer func() { t.n.drop(t.queue.putBack(failed, true)) }()
 	for limit := maxBodyBytes; len(left) > 0; {
@@ -107,7 +113,7 @@ func (t *target) sendBatch(ctx context.Context) bool {
 		if err == nil {
 			retry, err = t.send(ctx, body)
 		}
-		isOutage := retry && !t.isUp(ctx)
+		isOutage := retry && (!probes || !t.isUp(ctx))
 		if count > 1 && (isTooLarge(err) || retry && !isOutage) {
 			limit = len(body) / 2
 			continue
@@ -125,6 +131,7 @@ func (t *target) sendBatch(ctx context.Context) bool {
 		}
 		left = left[count:]
 	}
+	t.outages = 0
 	// Only now, or the first request would pass for the delivery of the alerts that still wait.
 	if len(arrived) > 0 {
 		t.health.succeed(arrived)

@@ -218,7 +218,7 @@ func TestLostConnectionsDropNoAlert(t *testing.T) {
 }
 
 func TestOutageAmidABatchRepeatsOnlyTheRest(t *testing.T) {
-	p := newProxied(t, answer503, func(number, _ int) bool { return number == 2 || number == 3 })
+	p := newProxied(t, answer503, func(number, _ int) bool { return number == 2 })
 	n, err := New(DefaultConfig, "t", NewMetrics(prometheus.NewRegistry()), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	defer n.client.CloseIdleConnections()
@@ -258,4 +258,23 @@ func TestFailingRequestHoldsUpNoOtherAlert(t *testing.T) {
 	require.Nil(t, n.failure())
 	require.Zero(t, countsOf(n, p).dropped)
 	stop()
+}
+
+func TestAlertsFindTheOneHealthyBackendOfABalancer(t *testing.T) {
+	for backends := 2; backends <= probeEvery; backends++ {
+		for healthy := range backends {
+			t.Run(fmt.Sprintf("backend %d of %d", healthy, backends), func(t *testing.T) {
+				// All backends are down at first.
+				p := newProxied(t, answer503, func(number, _ int) bool {
+					return number <= probeEvery || number%backends != healthy
+				})
+				n, stop := start(t, nil, nil, p.URL)
+				defer stop()
+				alerts := sized("a", 3, 100)
+				deliver(t, n, alerts)
+				_, got := p.seen()
+				require.ElementsMatch(t, namesOf(alerts), got)
+			})
+		}
+	}
 }
