@@ -77,13 +77,15 @@ func (s *Settings) externalURL() string {
 	if h, _, err := net.SplitHostPort(host); err == nil {
 		host = h
 	}
-	if host == "" {
+	listening, port, _ := net.SplitHostPort(s.Server.HTTP.Address)
+	if host == "" && net.ParseIP(listening).IsLoopback() {
+		host = listening // The machine's name would not reach it.
+	} else if host == "" {
 		host = s.Instance
 	}
 	if s.Server.HTTP.TLS != nil {
 		scheme = "https"
 	}
-	_, port, _ := net.SplitHostPort(s.Server.HTTP.Address)
 	return scheme + "://" + net.JoinHostPort(host, port) + strings.TrimSuffix(s.cfg.Server.HTTPPathPrefix, "/")
 }
 
