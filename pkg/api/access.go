@@ -199,15 +199,22 @@ func (a *API) sameSite(r *http.Request) bool {
 	return u.Host != "" && (strings.EqualFold(u.Host, r.Host) || strings.EqualFold(u.Host, r.Header.Get("X-Forwarded-Host")))
 }
 
-// allowsOrigin reports whether Config.AllowedOrigins lists the host of an origin.
+// allowsOrigin reports whether Config.AllowedOrigins lists the host of an origin. Browsers omit the default port.
 func (a *API) allowsOrigin(u *url.URL) bool {
+	withPort := u.Host + map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
 	return u.Host != "" && slices.ContainsFunc(a.cfg.AllowedOrigins, func(allowed string) bool {
-		_, host, ok := strings.Cut(allowed, "://")
-		if !ok {
-			host = allowed
-		}
-		return strings.EqualFold(strings.TrimSuffix(host, "/"), u.Host)
+		host := listedPage(allowed).Host
+		return strings.EqualFold(host, u.Host) || strings.EqualFold(host, withPort)
 	})
+}
+
+// listedPage reads an entry of Config.AllowedOrigins, whose scheme is ignored.
+func listedPage(allowed string) *url.URL {
+	_, host, ok := strings.Cut(allowed, "://")
+	if !ok {
+		host = allowed
+	}
+	return &url.URL{Host: strings.TrimSuffix(host, "/")}
 }
 
 // errOtherSite rejects cross-site requests, to which the browser lends its credentials and its place in the network.

@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"logstore/pkg/auth"
@@ -16,11 +17,14 @@ var errRebound = &statusError{
 }
 
 // isForeignHost reports whether a stranger may have made the name in a Host header point to the loopback address (DNS
-// rebinding). The browser then takes the store for the server of the stranger's page, and lets that page read.
+// rebinding). The browser then takes the store for the server of the stranger's page, and lets that page read. Only
+// the name counts: its owner has all its ports, and proxies drop the port.
 func (a *API) isForeignHost(host string) bool {
-	page := &url.URL{Host: host}
-	name := strings.ToLower(strings.TrimSuffix(page.Hostname(), "."))
-	return net.ParseIP(name) == nil && !strings.HasSuffix("."+name, ".localhost") && !a.allowsOrigin(page)
+	name := strings.ToLower(strings.TrimSuffix((&url.URL{Host: host}).Hostname(), "."))
+	isListed := slices.ContainsFunc(a.cfg.AllowedOrigins, func(allowed string) bool {
+		return strings.EqualFold(listedPage(allowed).Hostname(), name)
+	})
+	return net.ParseIP(name) == nil && !strings.HasSuffix("."+name, ".localhost") && !isListed
 }
 
 // serveRoute passes a request to its route, unless Config.LocalHostsOnly forbids it.

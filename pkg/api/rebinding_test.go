@@ -42,3 +42,26 @@ func TestLocalHostsOnly(t *testing.T) {
 		require.Equal(t, http.StatusOK, ask(a, "GET", "http://logs.test/metrics", "", "", script...).Code, script)
 	}
 }
+
+// TestAllowedOriginBehindAProxy follows the advice of the refusal. The proxy drops the port, as nginx's $host does.
+func TestAllowedOriginBehindAProxy(t *testing.T) {
+	for _, c := range []struct {
+		allowed, origin string
+		isRefused       bool
+	}{
+		{allowed: "logs.test:80", origin: "http://logs.test"},
+		{allowed: "logs.test:443", origin: "https://logs.test"},
+		{allowed: "https://logs.test/", origin: "https://logs.test"},
+		{allowed: "logs.test:8088", origin: "http://logs.test:8088"},
+		{allowed: "logs.test:8088", origin: "http://logs.test:8089", isRefused: true},
+		{allowed: "logs.test:443", origin: "http://logs.test", isRefused: true},
+	} {
+		cfg := api.DefaultConfig
+		cfg.LocalHostsOnly, cfg.AllowedOrigins = true, []string{c.allowed}
+		a := apiWith(t, cfg, nil)
+		require.Equal(t, http.StatusOK, ask(a, "GET", "http://logs.test/ui/", "", "", "User-Agent", chrome).Code, c)
+		w := ask(a, "POST", "http://logs.test/loki/api/v1/push", "", "a",
+			"User-Agent", chrome, "Origin", c.origin, "Sec-Fetch-Site", "same-site")
+		require.Equal(t, c.isRefused, w.Code == http.StatusForbidden, c)
+	}
+}
