@@ -82,6 +82,8 @@ func (a *API) listRules(w http.ResponseWriter, r *http.Request, id string) error
 		for _, g := range groups[namespace] {
 			if g.InFile && marksFiles {
 				comments = append(comments, rules.FileComment(namespace, g.Name))
+			} else if g.IsUnread && marksFiles {
+				comments = append(comments, rules.UnreadComment(namespace, g.Name))
 			}
 		}
 	}

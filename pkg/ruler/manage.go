@@ -23,7 +23,7 @@ func (r *Ruler) Groups(ctx context.Context, tenant, namespace string, want map[s
 		}
 		for _, e := range entries {
 			if g, ok := filter(e.group, want); ok {
-				g.InFile = e.file != "" && r.Writable()
+				g.InFile, g.IsUnread = e.file != "" && r.Writable(), e.isUnread
 				out[ns] = append(out[ns], g)
 			}
 		}

@@ -45,7 +45,7 @@ func (l *loaded) fingerprints() (map[string]string, error) {
 		for _, namespace := range slices.Sorted(maps.Keys(namespaces)) {
 			texts := make([]string, 0, len(namespaces[namespace]))
 			for _, e := range namespaces[namespace] {
-				text, err := rules.Marshal(e.group)
+				text, err := e.group.HashedText()
 				if err != nil {
 					return nil, err
 				}

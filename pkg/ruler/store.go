@@ -44,6 +44,8 @@ type storedGroup struct {
 	group             rules.Group
 	// file is the rule file that has the group; "" if the group is an object of its own.
 	file string
+	// isUnread is set if the object is lost or cannot be read, and group is its last version.
+	isUnread bool
 }
 
 // Store has the groups of all tenants: files that are only read, and objects that the API may change. It must not be used

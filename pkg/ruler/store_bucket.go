@@ -265,7 +265,11 @@ func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject, listed tim
 	case !o.holdsRules(info.Key) || errors.Is(b.err, objstore.ErrNotFound):
 		return cachedObject{}
 	case b.err != nil:
-		return cachedObject{entries: old.entries, errs: []error{loadError{
+		entries := slices.Clone(old.entries)
+		for i := range entries {
+			entries[i].isUnread = true
+		}
+		return cachedObject{entries: entries, errs: []error{loadError{
 			error:      fmt.Errorf("cannot read rules: %w", b.err),
 			tenant:     o.tenantOf(info.Key),
 			unreadable: true,

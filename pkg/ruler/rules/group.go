@@ -1,7 +1,10 @@
 package rules
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"regexp"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -23,6 +26,8 @@ type Group struct {
 	Labels map[string]string `yaml:"labels,omitempty"`
 	// InFile is set in the listing of a writable store, for a group of a rule file.
 	InFile bool `yaml:"-"`
+	// IsUnread is set for the last version of a group whose object is lost or cannot be read.
+	IsUnread bool `yaml:"-"`
 
 	position position
 	warnings []error
@@ -151,7 +156,7 @@ func mapping(n *yaml.Node, known map[string]bool, what string) (map[string]posit
 // WarningComment begins each line with a warning before the YAML of a listing. Commands of other releases look for it.
 const WarningComment = "# Warning: "
 
-// MarkFiles is the parameter that asks a listing for FileComment. Loki ignores it.
+// MarkFiles is the parameter that asks a listing for FileComment and UnreadComment. Loki ignores it.
 const MarkFiles = "mark_files"
 
 // FileComment returns the line after the YAML of a listing that marks a group with InFile. Commands of other releases
@@ -160,5 +165,27 @@ func FileComment(namespace, group string) string {
 	return fmt.Sprintf("# In a rule file: %+q %+q\n", namespace, group)
 }
 
-// Marshal writes a group, a list of groups or a map of namespaces as YAML.
-func Marshal(v any) ([]byte, error) { return yaml.Marshal(v) }
+// UnreadComment is FileComment for a group with IsUnread.
+func UnreadComment(namespace, group string) string {
+	return fmt.Sprintf("# Cannot be read: %+q %+q\n", namespace, group)
+}
+
+// HashedText returns the text of a group for the hash that members compare, also with other releases.
+func (g *Group) HashedText() ([]byte, error) { return yaml.Marshal(g) }
+
+// indentedBlock matches the head of a block of text that begins with white space, and so states its indentation.
+var indentedBlock = regexp.MustCompile(`(?m): \|4[-+]?$`)
+
+// Marshal writes a group, a list of groups or a map of namespaces as YAML. It indents by four, as Loki does. But within
+// a list, the library states the indentation of a block correctly only if it indents by two.
+func Marshal(v any) ([]byte, error) {
+	text, err := yaml.Marshal(v)
+	if err != nil || !indentedBlock.Match(text) {
+		return text, err
+	}
+	var out bytes.Buffer
+	encoder := yaml.NewEncoder(&out)
+	encoder.SetIndent(2)
+	err = errors.Join(encoder.Encode(v), encoder.Close())
+	return out.Bytes(), err
+}

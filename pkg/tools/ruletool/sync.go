@@ -136,6 +136,9 @@ func (s *syncer) changes(ctx context.Context, io *cli.IO) (changes []*Change, _ 
 		return nil, err
 	}
 	for id, g := range s.groups {
+		if strings.Contains(listing, "\n"+rules.UnreadComment(id.Namespace, id.Group)) {
+			delete(stored, id) // The store may have it only in memory.
+		}
 		if stored[id] == nil {
 			changes = append(changes, &Change{Action: "add", groupID: id, to: g})
 		}
