@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +32,9 @@ const (
 	// comparedStreams is the number of streams whose last line is looked up in their chunks.
 	comparedStreams = 32
 )
+
+// nanoseconds matches the part of a segment's time in a listing that tar does not restore.
+var nanoseconds = regexp.MustCompile(`(?m)\d{9}$`)
 
 // LokiWAL is a write-ahead log that Loki has left. Loki keeps it whether or not it has flushed at its shutdown, so only
 // the bucket tells whether lines are missing.
@@ -60,7 +64,8 @@ func FindLokiWALs(own, other string) (found []*LokiWAL) {
 		w.list()
 		noted, _ := os.ReadFile(w.note) // Without a note, the log is checked.
 		listing, damage, isDamaged := strings.Cut(string(noted), damageMark)
-		if w.isNoted = w.Damage != nil || listing == w.listing; w.isNoted && isDamaged {
+		isSame := nanoseconds.ReplaceAllString(listing, "") == nanoseconds.ReplaceAllString(w.listing, "")
+		if w.isNoted = w.Damage != nil || isSame; w.isNoted && isDamaged {
 			w.Damage = cmp.Or(w.Damage, errors.New(damage))
 		}
 		if w.Newest != "" && (!w.isNoted || w.Damage != nil) {
