@@ -122,6 +122,7 @@ func (a *App) lockWAL() error {
 	switch {
 	case err == nil:
 		a.unlock = held.Release
+		dropOutdatedDeletesNote(dir)
 		a.signWALLock()
 		return nil
 	case errors.Is(err, fs.ErrPermission):

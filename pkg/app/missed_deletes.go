@@ -36,18 +36,33 @@ type deletesNote struct {
 	upTo time.Time
 }
 
+func deletesNotePath(dir string) string { return filepath.Join(dir, "deletes-applied") }
+
+// dropOutdatedDeletesNote removes a note that the last run has not kept up, as after a rollback. Each release signs the
+// lock at its start, and only a run that keeps the note touches it afterwards.
+func dropOutdatedDeletesNote(dir string) {
+	note, noteErr := os.Stat(deletesNotePath(dir))
+	lock, lockErr := os.Stat(walLockPath(dir))
+	if noteErr == nil && lockErr == nil && note.ModTime().Before(lock.ModTime()) {
+		_ = os.Remove(deletesNotePath(dir)) // The store cannot run in a directory that takes no change.
+	}
+}
+
 // openDeletesNote reads the note before the write-ahead log is opened.
 func (a *App) openDeletesNote() {
 	dir := a.set.Ingester.WALDir
 	if !a.writes() || dir == "" {
 		return
 	}
-	n := &deletesNote{path: filepath.Join(dir, "deletes-applied"), lastWrite: time.Now()}
+	n := &deletesNote{path: deletesNotePath(dir), lastWrite: time.Now()}
 	if info, err := os.Stat(filepath.Join(dir, "identity")); err == nil {
 		n.lastWrite = info.ModTime()
 	}
 	a.deletesNote = n
 	atomicfile.Load(n.path, a.logger, n.upTo.UnmarshalText)
+	if a.deletes != nil {
+		_ = os.Chtimes(n.path, time.Time{}, time.Now()) // There may be no file.
+	}
 }
 
 // beginDeletesNote writes the first note. In doubt lines stay, so of the requests that are processed by now, only those
@@ -55,9 +70,21 @@ func (a *App) openDeletesNote() {
 func (a *App) beginDeletesNote() {
 	upTo := a.deletesNote.lastWrite
 	if processed := a.requests.LastProcessed(); a.requests.IsRecent() && processed.Before(upTo) {
-		upTo = time.UnixMilli(max(processed.UnixMilli(), 0))
+		upTo = a.beforePendingDeletes(upTo)
+		a.noteDeletes(processed)
 	}
 	a.noteDeletes(upTo)
+}
+
+// beforePendingDeletes returns the latest time, up to a limit, before all requests that are not processed. A request
+// that appears later with an earlier time was migrated, and is not meant for the lines on this disk.
+func (a *App) beforePendingDeletes(limit time.Time) time.Time {
+	for _, r := range a.requests.Requests("") {
+		if before := time.UnixMilli(r.Created - 1); r.Status() != deletes.Processed && before.Before(limit) {
+			limit = before
+		}
+	}
+	return limit
 }
 
 // noteDeletes raises the time of the note.

@@ -52,6 +52,9 @@ func (a *App) reportStop(ctx context.Context) {
 		return
 	}
 	if !a.watermarks.Empty() {
+		if a.requests.IsRecent() {
+			a.noteDeletes(a.beforePendingDeletes(time.Now()))
+		}
 		a.ledger.StopUnfinished(ctx)
 		a.watermarks.AnnounceHandOver(ctx)
 		if a.ingester.HasUnflushed() {
