@@ -10,8 +10,9 @@ import (
 )
 
 var errHiddenData = errors.New("/etc/loki/local-config.yaml was replaced in this image, and using it would hide the " +
-	"lines that are stored in /data: pass -common.path-prefix=/data to go on without the file, or " +
-	"-config.file=/etc/loki/local-config.yaml to use it without these lines; logstore migrate copies them")
+	"lines that are stored in /data: to go on as before, build the image without that file " +
+	"(-common.path-prefix=/data starts the store, but not commands such as backup); " +
+	"or pass -config.file=/etc/loki/local-config.yaml to use it without these lines")
 
 // checkCopiedConfig returns an error if the store has run on its defaults in dir, and has lines there that it would
 // not find with the configuration.
