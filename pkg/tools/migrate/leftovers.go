@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"logstore/pkg/format/schema"
+	"logstore/pkg/shipper"
 )
 
 // leftovers describes the source's objects that stay in the destination's bucket, out of its compactor's reach. It has
@@ -28,8 +29,9 @@ func (r *run) leftovers() (texts []string) {
 		}
 		texts = append(texts, fmt.Sprintf("%s still has the old index tables %s to %s, which retention and delete "+
 			"requests no longer reach. Remove them once the store runs with the new configuration, and you will not "+
-			"go back. %s",
-			bucket, p.TableKey(p.Table(schema.Day(first.From))), p.TableKey(p.Table(schema.Day(last.From))), advice))
+			"go back, with any of the same names below %s. %s",
+			bucket, p.TableKey(p.Table(schema.Day(first.From))), p.TableKey(p.Table(schema.Day(last.From))),
+			shipper.ShortPrefix, advice))
 	}
 	return texts
 }
