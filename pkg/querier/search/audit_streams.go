@@ -105,7 +105,8 @@ func describeStreams(streams []labels.Labels) string {
 // warnOfMetadata warns of a matcher whose name the lines of the other matchers have only as structured metadata.
 func (a *auditor) warnOfMetadata(matchers []*labels.Matcher, streams []labels.Labels) (isFound bool) {
 	for _, m := range matchers {
-		if syntax.IsAllStreams(m) || slices.ContainsFunc(streams, func(s labels.Labels) bool { return s.Has(m.Name) }) {
+		acceptsAll := syntax.IsAllStreams(m) || m.Type == labels.MatchRegexp && m.Value == ".*"
+		if acceptsAll || slices.ContainsFunc(streams, func(s labels.Labels) bool { return s.Has(m.Name) }) {
 			continue
 		}
 		a.briefly("metadata that the selector names", func() {
