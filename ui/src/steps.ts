@@ -2,6 +2,7 @@
 // so the store answers all but the newest from its results cache. The first and the last step are cut at the ends of
 // the range, so that all steps together have just the lines that a link to the range lists.
 import { type Cell, json, keyOf, type Labels, ns, type QueryAnswer, queryRange, type Series, type Times } from './api';
+import { intervalText } from './explore/charts/title';
 import { lengthOf, nanosecond } from './instants';
 import { exactRange, niceStep, type Range, untilNow } from './time';
 import { durationMs, seconds } from './units';
@@ -109,8 +110,10 @@ export async function loadSteps(query: string, times: Times, step: number, tags:
   const spans = cut(times, step);
   const points = spans.map(({ end }) => Math.floor(end) / 1e3);
   const partial = new Map<number, number>();
-  // Within a moment, one line is a high rate, and none is an absence. These functions get a whole step of the range.
-  const needsWhole = spans.length > 2 && /(rate|rate_counter|absent_over_time)\s*\(/.test(query.replace(windows, ''));
+  // Only counts and sums add up. Within a moment, one line is a high rate or share, and none is an absence or below a
+  // threshold. So all other queries get a whole step of the range.
+  const hasLowerBound = /<[^\]]*$/.test(withStep(query, step));
+  const needsWhole = spans.length > 2 && (!intervalText(withStep(query, step)) || hasLowerBound);
   const hasStep = withStep(query, step, '') !== withStep(query, step);
   const edge = async (i: number) => {
     let { start, end } = spans[i];
@@ -124,9 +127,11 @@ export async function loadSteps(query: string, times: Times, step: number, tags:
     return { warnings, series };
   };
   const whole = withStep(query, step, undefined, spans[0].end % 1 ? '' : ' offset 1ns');
-  const inner = { query: whole, start: points[1] * 1e3, end: points.at(-2)! * 1e3, step: `${step / 1e3}` };
+  // A typed window is the same at each point, so only the last one needs a request of its own.
+  const first = hasStep || spans.length < 3 ? 1 : 0;
+  const inner = { query: whole, start: points[first] * 1e3, end: points.at(-2)! * 1e3, step: `${step / 1e3}` };
   const parts = await Promise.all([
-    edge(0),
+    first ? edge(0) : null,
     spans.length > 2 ? queryRange(inner, tags, signal) : null,
     spans.length > 1 ? edge(spans.length - 1) : null,
   ]);
