@@ -17,6 +17,12 @@ import (
 	"logstore/pkg/push/wire"
 )
 
+var hastyDeletes = []string{
+	"-compactor.retention-enabled=true",
+	"-compactor.delete-request-cancel-period=1ms",
+	"-compactor.compaction-interval=1s",
+}
+
 // orders pushes, deletes and queries the lines of one stream.
 type orders struct {
 	t      *testing.T
@@ -138,4 +144,62 @@ func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	p.Kill()
 	p.Start()
 	require.Equal(t, []string{"kept 1", "kept 2", "secret 3", "secret 4"}, o.lines(p))
+}
+
+// TestOutdatedNoteCostsNoLine gives a crashed store the note of an earlier run, as a release that ignores it would.
+func TestOutdatedNoteCostsNoLine(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir(), hastyDeletes...)
+	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
+	note := filepath.Join(p.Dir, "data/wal/deletes-applied")
+	p.Start()
+	o.push(p, "secret 1", "kept 1")
+	p.Kill()
+	require.NoError(t, exec.Command("cp", "-a", note, note+".old").Run())
+
+	p.Start()
+	o.deleteSecrets(p)
+	o.awaitProcessed(p)
+	o.push(p, "secret 2")
+	p.Kill()
+	require.NoError(t, os.Rename(note+".old", note))
+	p.Start()
+	require.Equal(t, []string{"kept 1", "secret 2"}, o.lines(p))
+}
+
+// TestMigratedRequestCostsNoLine copies a processed request into a store that has stopped with lines of its own. The
+// request is older than that store, or was made while both ran.
+func TestMigratedRequestCostsNoLine(t *testing.T) {
+	t.Parallel()
+	store := func() (p *harness.Process, config string) {
+		dir := t.TempDir()
+		config = filepath.Join(dir, "store.yaml")
+		text := fmt.Sprintf("{auth_enabled: false, common: {path_prefix: %q}, compactor: {retention_enabled: true}}", dir)
+		require.NoError(t, os.WriteFile(config, []byte(text), 0o600))
+		args := append([]string{"-config.file=" + config, "-ingester.flush-on-shutdown=false"}, hastyDeletes...)
+		return harness.NewProcess(t, dir, args...), config
+	}
+	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
+	old, from := store()
+	stopped, toStopped := store()
+	crashed, toCrashed := store()
+	stopped.Start()
+	old.Start()
+	o.push(old, "secret 1", "kept 1")
+	o.deleteSecrets(old)
+	o.awaitProcessed(old)
+	require.NoError(t, old.Stop())
+	crashed.Start()
+	o.push(stopped, "secret 2")
+	o.push(crashed, "secret 2")
+	require.NoError(t, stopped.Stop())
+	crashed.Kill()
+
+	for to, p := range map[string]*harness.Process{toStopped: stopped, toCrashed: crashed} {
+		out, err := exec.Command(harness.Binary(t), "migrate", "-config.file="+from, "-to.config.file="+to, "-write").
+			CombinedOutput()
+		require.NoError(t, err, string(out))
+		p.Start()
+		require.Contains(t, o.lines(p), "secret 2")
+	}
 }

@@ -169,6 +169,30 @@ test('a step that has not ended is no fall, and a typed window skips nothing uns
   await page.locator('.legend', { hasText: 'Last5per 5 minutes' }).waitFor();
 });
 
+test('the first seconds of a step set no share, average or shortfall', async () => {
+  // Every tenth request fails and is slow. One of those is the only line of the newest step.
+  const end = now - (now % hour) + 2e3;
+  const request = (i) => JSON.stringify(i % 10 ? { level: 'info', size: 20 } : { level: 'error', size: 920 });
+  await push(
+    { service_name: 'steady' },
+    Array.from({ length: 4000 }, (_, i) => [nano(end - 1500 - i * 2e3), request(i)]).reverse(),
+  );
+  const range = { from: end - 2 * hour, to: end };
+  const [steady, errors] = ['{service_name="steady"}', '{service_name="steady"} |= "error"'];
+  const count = (lines) => `sum(count_over_time(${lines}[$__step]))`;
+  const values = async (query) => {
+    await open(page, find(query, range));
+    return new Set(await points());
+  };
+  const most = Math.max(...(await values(count(steady))));
+  assert.deepEqual(await values(`${count(steady)} < ${most} or vector(0)`), new Set([0]));
+  // The steps have 15 or more lines, and so at most two errors in 15.
+  assert.ok(Math.max(...(await values(`${count(errors)} / ${count(steady)}`))) < 0.14);
+  assert.ok(
+    Math.max(...(await values(`avg_over_time(${steady} | json | unwrap size [$__step]) by (service_name)`))) < 141,
+  );
+});
+
 test('marks have their true times, and a service that has left comes last', async () => {
   const write = (service_name, from, to, line) =>
     push(

@@ -159,6 +159,7 @@ func TestAuditNamesMetadataInASelector(t *testing.T) {
 	}
 	for _, expr := range []string{
 		`@shop | tier="gold"`,
+		`{service_name="shop",tier=~".*"}`,
 		`{service_name="pay",tier="gold"}`,
 		`{service_name="pay",tier="silver"}`,
 		`{service_name="shop",event="crash"}`,

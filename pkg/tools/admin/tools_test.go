@@ -260,6 +260,7 @@ func TestMigrate(t *testing.T) {
 			require.Equal(t, cli.ExitOK, code, notes)
 			if same {
 				require.Contains(t, notes, "still has the old index tables index/index_20463/ to index/index_20465/")
+				require.Contains(t, notes, "below __logstore__/short-index/")
 			} else {
 				require.Empty(t, notes)
 			}

@@ -216,6 +216,7 @@ func TestSyncLeavesTheGroupsOfTheStoresFiles(t *testing.T) {
 func TestFormatOfTheMarksOfFileGroups(t *testing.T) {
 	require.Equal(t, "which the API does not change", ruler.InFileText)
 	require.Equal(t, `# In a rule file: "a b" "\u00e4\n"`+"\n", rules.FileComment("a b", "ä\n"))
+	require.Equal(t, `# Cannot be read: "a b" "\u00e4\n"`+"\n", rules.UnreadComment("a b", "ä\n"))
 }
 
 func TestSyncGoesOnAfterAnInterruption(t *testing.T) {
