@@ -184,13 +184,21 @@ test('the first seconds of a step set no share, average or shortfall', async () 
     await open(page, find(query, range));
     return new Set(await points());
   };
-  const most = Math.max(...(await values(count(steady))));
+  const most = Math.max(...(await values(`${count(steady)} # the rate`)));
+  const [, min, , , last] = await page.locator('.values td').allTextContents();
+  assert.deepEqual([min, last], [`${most}`, `${most}`]);
   assert.deepEqual(await values(`${count(steady)} < ${most} or vector(0)`), new Set([0]));
   // The steps have 15 or more lines, and so at most two errors in 15.
   assert.ok(Math.max(...(await values(`${count(errors)} / ${count(steady)}`))) < 0.14);
   assert.ok(
     Math.max(...(await values(`avg_over_time(${steady} | json | unwrap size [$__step]) by (service_name)`))) < 141,
   );
+});
+
+test('no field and no comment widens the bars of the histogram', async () => {
+  const [from, to] = [now - 50 * hour, now];
+  await open(page, find('{service_name="shop"} # the rate was [5m]\n| json | rate="" | id < 4000', { from, to }));
+  await listed(within(from, to));
 });
 
 test('marks have their true times, and a service that has left comes last', async () => {

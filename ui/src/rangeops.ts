@@ -6,7 +6,7 @@ export type RangeOpName = keyof typeof table;
 export const rangeOps = table;
 export const rangeOpNames = Object.keys(table) as RangeOpName[];
 
-const anyName = new RegExp(`\\b(?:${rangeOpNames.join('|')})\\b`, 'g');
+const anyName = new RegExp(`\\b(?:${rangeOpNames.join('|')})(?=\\s*\\()`, 'g');
 
-// rangeOpsIn returns the range aggregations that a text names, in their order.
+// rangeOpsIn returns the range aggregations that a text calls, in their order. A field may have such a name, too.
 export const rangeOpsIn = (text: string) => (text.match(anyName) ?? []) as RangeOpName[];

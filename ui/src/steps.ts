@@ -2,7 +2,6 @@
 // so the store answers all but the newest from its results cache. The first and the last step are cut at the ends of
 // the range, so that all steps together have just the lines that a link to the range lists.
 import { type Cell, json, keyOf, type Labels, ns, type QueryAnswer, queryRange, type Series, type Times } from './api';
-import { intervalText } from './explore/charts/title';
 import { lengthOf, nanosecond } from './instants';
 import { exactRange, niceStep, type Range, untilNow } from './time';
 import { durationMs, seconds } from './units';
@@ -105,15 +104,16 @@ export interface Course extends QueryAnswer {
   partial?: Map<number, number>;
 }
 
+// wholeSteps matches what gets a whole step at both ends of the range: a function other than a count or a sum, a
+// quotient, and a test for few lines. Within a moment, one line is a high rate or share, and none is an absence.
+const wholeSteps = /(rate|rate_counter|(?<!count|bytes|sum)_over_time)\s*\(|\)\s*(\/|<|==)/;
+
 // loadSteps evaluates a metric query at the end of each step, the last of which is the end of the range.
 export async function loadSteps(query: string, times: Times, step: number, tags: string, signal: AbortSignal) {
   const spans = cut(times, step);
   const points = spans.map(({ end }) => Math.floor(end) / 1e3);
   const partial = new Map<number, number>();
-  // Only counts and sums add up. Within a moment, one line is a high rate or share, and none is an absence or below a
-  // threshold. So all other queries get a whole step of the range.
-  const hasLowerBound = /<[^\]]*$/.test(withStep(query, step));
-  const needsWhole = spans.length > 2 && (!intervalText(withStep(query, step)) || hasLowerBound);
+  const needsWhole = spans.length > 2 && wholeSteps.test(query.replace(windows, ''));
   const hasStep = withStep(query, step, '') !== withStep(query, step);
   const edge = async (i: number) => {
     let { start, end } = spans[i];
