@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/testservers"
 	"logstore/pkg/push/wire"
 )
 
@@ -21,6 +23,14 @@ var hastyDeletes = []string{
 	"-compactor.retention-enabled=true",
 	"-compactor.delete-request-cancel-period=1ms",
 	"-compactor.compaction-interval=1s",
+}
+
+// asMember returns the flags of a cluster of one member.
+func asMember(t *testing.T) []string {
+	return []string{
+		"-ring.store=memberlist", "-distributor.replication-factor=1", "-memberlist.bind-addr=127.0.0.1",
+		"-memberlist.advertise-addr=127.0.0.1", fmt.Sprint("-memberlist.bind-port=", testservers.FreePort(t)),
+	}
 }
 
 // orders pushes, deletes and queries the lines of one stream.
@@ -97,7 +107,7 @@ func TestReturningMemberBringsBackNoDeletedLine(t *testing.T) {
 	require.Equal(t, []string{"kept 1", "kept 2"}, o.lines(leader))
 }
 
-// TestOldDiskBringsBackNoDeletedLine restores the disk of a store from before a delete request. It has a log, and an
+// TestOldDiskBringsBackNoDeletedLine restores the disk of a member from before a delete request. It has a log, and an
 // index file that was not uploaded.
 func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	t.Parallel()
@@ -112,6 +122,7 @@ func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 		"-ingester.chunks-idle-period=2s",
 		"-ingester.flush-check-period=100ms",
 	)
+	p.Args = append(p.Args, asMember(t)...)
 	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
 	p.Start()
 	o.push(p, "secret 1", "kept 1")
@@ -146,10 +157,10 @@ func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	require.Equal(t, []string{"kept 1", "kept 2", "secret 3", "secret 4"}, o.lines(p))
 }
 
-// TestOutdatedNoteCostsNoLine gives a crashed store the note of an earlier run, as a release that ignores it would.
+// TestOutdatedNoteCostsNoLine gives a crashed member the note of an earlier run, as a release that ignores it would.
 func TestOutdatedNoteCostsNoLine(t *testing.T) {
 	t.Parallel()
-	p := harness.NewProcess(t, t.TempDir(), hastyDeletes...)
+	p := harness.NewProcess(t, t.TempDir(), append(asMember(t), hastyDeletes...)...)
 	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
 	note := filepath.Join(p.Dir, "data/wal/deletes-applied")
 	p.Start()
@@ -157,6 +168,16 @@ func TestOutdatedNoteCostsNoLine(t *testing.T) {
 	p.Kill()
 	require.NoError(t, exec.Command("cp", "-a", note, note+".old").Run())
 
+	// A start that fails is no other release.
+	args := p.Args
+	p.Args = append(slices.Clone(args), "-local.chunk-directory="+filepath.Join(note+".old", "chunks"))
+	p.Launch()
+	require.NotZero(t, p.Wait(time.Minute))
+	p.Launch()
+	require.NotZero(t, p.Wait(time.Minute))
+	require.FileExists(t, note)
+
+	p.Args = args
 	p.Start()
 	o.deleteSecrets(p)
 	o.awaitProcessed(p)
@@ -167,39 +188,40 @@ func TestOutdatedNoteCostsNoLine(t *testing.T) {
 	require.Equal(t, []string{"kept 1", "secret 2"}, o.lines(p))
 }
 
-// TestMigratedRequestCostsNoLine copies a processed request into a store that has stopped with lines of its own. The
-// request is older than that store, or was made while both ran.
+// TestMigratedRequestCostsNoLine copies a processed request into stores that are down, with lines of their own.
 func TestMigratedRequestCostsNoLine(t *testing.T) {
 	t.Parallel()
-	store := func() (p *harness.Process, config string) {
+	store := func(args ...string) *harness.Process {
 		dir := t.TempDir()
-		config = filepath.Join(dir, "store.yaml")
-		text := fmt.Sprintf("{auth_enabled: false, common: {path_prefix: %q}, compactor: {retention_enabled: true}}", dir)
-		require.NoError(t, os.WriteFile(config, []byte(text), 0o600))
-		args := append([]string{"-config.file=" + config, "-ingester.flush-on-shutdown=false"}, hastyDeletes...)
-		return harness.NewProcess(t, dir, args...), config
+		text := fmt.Sprintf("common: {path_prefix: %q}\ncompactor: {retention_enabled: true}", dir)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "store.yaml"), []byte(text), 0o600))
+		args = append(args, "-config.file=store.yaml", "-auth.enabled=false")
+		return harness.NewProcess(t, dir, append(args, hastyDeletes...)...)
 	}
 	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
-	old, from := store()
-	stopped, toStopped := store()
-	crashed, toCrashed := store()
+	old, single, stopped, younger := store(), store(), store(asMember(t)...), store(asMember(t)...)
+	single.Start()
 	stopped.Start()
 	old.Start()
 	o.push(old, "secret 1", "kept 1")
 	o.deleteSecrets(old)
 	o.awaitProcessed(old)
 	require.NoError(t, old.Stop())
-	crashed.Start()
-	o.push(stopped, "secret 2")
-	o.push(crashed, "secret 2")
-	require.NoError(t, stopped.Stop())
-	crashed.Kill()
+	younger.Start()
 
-	for to, p := range map[string]*harness.Process{toStopped: stopped, toCrashed: crashed} {
-		out, err := exec.Command(harness.Binary(t), "migrate", "-config.file="+from, "-to.config.file="+to, "-write").
-			CombinedOutput()
+	destinations := []*harness.Process{single, stopped, younger}
+	for _, p := range destinations {
+		o.push(p, "secret 2")
+	}
+	single.Kill()
+	younger.Kill()
+	harness.Post(t, stopped, "/ingester/shutdown?flush=false")
+	require.Zero(t, stopped.Wait(time.Minute))
+	for i, p := range destinations {
+		out, err := exec.Command(harness.Binary(t), "migrate", "-config.file="+filepath.Join(old.Dir, "store.yaml"),
+			"-to.config.file="+filepath.Join(p.Dir, "store.yaml"), "-write").CombinedOutput()
 		require.NoError(t, err, string(out))
 		p.Start()
-		require.Contains(t, o.lines(p), "secret 2")
+		require.Contains(t, o.lines(p), "secret 2", i)
 	}
 }

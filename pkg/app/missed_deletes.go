@@ -38,6 +38,9 @@ type deletesNote struct {
 
 func deletesNotePath(dir string) string { return filepath.Join(dir, "deletes-applied") }
 
+// mayMissRequests reports whether a request can be processed without this process. A single store processes its own.
+func (a *App) mayMissRequests() bool { return a.writes() && a.set.Clustered }
+
 // dropOutdatedDeletesNote removes a note that the last run has not kept up, as after a rollback. Each release signs the
 // lock at its start, and only a run that keeps the note touches it afterwards.
 func dropOutdatedDeletesNote(dir string) {
@@ -51,7 +54,7 @@ func dropOutdatedDeletesNote(dir string) {
 // openDeletesNote reads the note before the write-ahead log is opened.
 func (a *App) openDeletesNote() {
 	dir := a.set.Ingester.WALDir
-	if !a.writes() || dir == "" {
+	if !a.mayMissRequests() || dir == "" {
 		return
 	}
 	n := &deletesNote{path: deletesNotePath(dir), lastWrite: time.Now()}
@@ -60,31 +63,36 @@ func (a *App) openDeletesNote() {
 	}
 	a.deletesNote = n
 	atomicfile.Load(n.path, a.logger, n.upTo.UnmarshalText)
-	if a.deletes != nil {
-		_ = os.Chtimes(n.path, time.Time{}, time.Now()) // There may be no file.
-	}
 }
 
 // beginDeletesNote writes the first note. In doubt lines stay, so of the requests that are processed by now, only those
 // count as missed that were created after the last write. Pending requests can still be missed.
 func (a *App) beginDeletesNote() {
-	upTo := a.deletesNote.lastWrite
-	if processed := a.requests.LastProcessed(); a.requests.IsRecent() && processed.Before(upTo) {
-		upTo = a.beforePendingDeletes(upTo)
+	lastWrite := a.deletesNote.lastWrite
+	if processed := a.requests.LastProcessed(); a.requests.IsRecent() && processed.Before(lastWrite) {
 		a.noteDeletes(processed)
+		a.advanceDeletesNote(lastWrite)
+	} else {
+		a.noteDeletes(lastWrite)
 	}
-	a.noteDeletes(upTo)
 }
 
-// beforePendingDeletes returns the latest time, up to a limit, before all requests that are not processed. A request
-// that appears later with an earlier time was migrated, and is not meant for the lines on this disk.
-func (a *App) beforePendingDeletes(limit time.Time) time.Time {
+// advanceDeletesNote raises the note to a time, but past no known request. One that appears later with an earlier time
+// was migrated, and is not meant for the lines on this disk.
+func (a *App) advanceDeletesNote(upTo time.Time) {
+	n := a.deletesNote
+	if n == nil {
+		return
+	}
+	n.mu.Lock()
+	noted := n.upTo
+	n.mu.Unlock()
 	for _, r := range a.requests.Requests("") {
-		if before := time.UnixMilli(r.Created - 1); r.Status() != deletes.Processed && before.Before(limit) {
-			limit = before
+		if created := time.UnixMilli(r.Created); created.After(noted) && !created.After(upTo) {
+			upTo = created.Add(-time.Millisecond)
 		}
 	}
-	return limit
+	a.noteDeletes(upTo)
 }
 
 // noteDeletes raises the time of the note.
@@ -135,7 +143,7 @@ func (a *App) applyMissedDeletes(ctx context.Context) error {
 	}
 	// After a shorter absence the compactor has waited, so the member may start during an outage of the bucket.
 	mayBeForgotten := time.Since(n.lastWrite) > cmp.Or(a.cfg.Logstore.ForgetAfter, a.awaitDeadFor())
-	if a.set.Clustered && a.deletes != nil && mayBeForgotten && a.hasLocalLines() && !a.requests.IsRecent() {
+	if a.deletes != nil && mayBeForgotten && a.hasLocalLines() && !a.requests.IsRecent() {
 		err := a.retryAtStart(ctx, "cannot read delete requests after a long absence", a.requests.Refresh)
 		if err != nil {
 			return err

@@ -17,7 +17,7 @@ import (
 func TestFormatOfTheDeletesNote(t *testing.T) {
 	dir := t.TempDir()
 	open := func() *App {
-		setup, err := config.Load([]string{"-ingester.wal-dir=" + dir}, os.LookupEnv)
+		setup, err := config.Load([]string{"-ingester.wal-dir=" + dir, "-ring.store=memberlist"}, os.LookupEnv)
 		require.NoError(t, err)
 		set, err := componentconfig.New(setup.Config, componentconfig.ThisHost())
 		require.NoError(t, err)

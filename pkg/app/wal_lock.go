@@ -3,6 +3,7 @@ package app
 import (
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // walLockPath returns the file that locks the write-ahead log in a directory. After a crash, the releases 0.9.0 to
@@ -21,5 +22,8 @@ func walLockPath(dir string) string {
 func (a *App) signWALLock() {
 	if dir := a.set.Ingester.WALDir; dir != "" {
 		_ = os.WriteFile(walLockPath(dir), []byte(a.indexPlaces), 0o600)
+		if a.mayMissRequests() && !a.set.Deletes.Frozen {
+			_ = os.Chtimes(deletesNotePath(dir), time.Time{}, time.Now()) // See dropOutdatedDeletesNote.
+		}
 	}
 }

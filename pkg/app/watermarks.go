@@ -53,7 +53,7 @@ func (a *App) reportStop(ctx context.Context) {
 	}
 	if !a.watermarks.Empty() {
 		if a.requests.IsRecent() {
-			a.noteDeletes(a.beforePendingDeletes(time.Now()))
+			a.advanceDeletesNote(time.Now())
 		}
 		a.ledger.StopUnfinished(ctx)
 		a.watermarks.AnnounceHandOver(ctx)
