@@ -20,10 +20,9 @@ var errRebound = &statusError{
 // rebinding). The browser then takes the store for the server of the stranger's page, and lets that page read. Only
 // the name counts: its owner has all its ports, and proxies drop the port.
 func (a *API) isForeignHost(host string) bool {
-	name := strings.ToLower(strings.TrimSuffix((&url.URL{Host: host}).Hostname(), "."))
-	isListed := slices.ContainsFunc(a.cfg.AllowedOrigins, func(allowed string) bool {
-		return strings.EqualFold(listedPage(allowed).Hostname(), name)
-	})
+	nameOf := func(page *url.URL) string { return strings.ToLower(strings.TrimSuffix(page.Hostname(), ".")) }
+	name := nameOf(&url.URL{Host: host})
+	isListed := slices.ContainsFunc(a.cfg.AllowedOrigins, func(s string) bool { return nameOf(listedPage(s)) == name })
 	return net.ParseIP(name) == nil && !strings.HasSuffix("."+name, ".localhost") && !isListed
 }
 

@@ -53,6 +53,7 @@ func TestAllowedOriginBehindAProxy(t *testing.T) {
 		{allowed: "logs.test:443", origin: "https://logs.test"},
 		{allowed: "https://logs.test/", origin: "https://logs.test"},
 		{allowed: "logs.test:8088", origin: "http://logs.test:8088"},
+		{allowed: "logs.test.:8088", origin: "http://logs.test.:8088"},
 		{allowed: "logs.test:8088", origin: "http://logs.test:8089", isRefused: true},
 		{allowed: "logs.test:443", origin: "http://logs.test", isRefused: true},
 	} {
