@@ -18,7 +18,7 @@
 //
 // A request is bounded by the number of its alerts and by its bytes. If it is too large for a proxy all the same, its
 // alerts are sent in smaller requests, and that is no error. Only a single alert is rejected for its size. A request
-// that keeps failing is split, too, if an empty one succeeds. So no alert waits for another that always fails.
+// that keeps failing without a timeout is split, too, if an empty one succeeds. So no alert waits for a refused one.
 //
 // Tenants.Failure tells users that alerts do not arrive (failure.go). A failure lasts until a request succeeds. After
 // alerts were rejected, these alerts must arrive, or others five minutes later. Tenants.DeliveredSince lets the ruler

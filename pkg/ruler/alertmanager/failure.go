@@ -53,6 +53,15 @@ func isCutOff(err error) bool {
 	return errors.As(err, &request) && !request.Timeout() && !errors.Is(err, httpclient.ErrIntercepted)
 }
 
+// isTimeout reports whether a request has timed out, here or at a proxy.
+func isTimeout(err error) bool {
+	if status, ok := errors.AsType[*statusError](err); ok {
+		return status.code == http.StatusGatewayTimeout
+	}
+	request, ok := errors.AsType[*url.Error](err)
+	return ok && request.Timeout()
+}
+
 // isTooLarge reports whether a request was refused for its size.
 func isTooLarge(err error) bool {
 	var status *statusError

@@ -113,7 +113,8 @@ func (t *target) sendBatch(ctx context.Context) bool {
 		if err == nil {
 			retry, err = t.send(ctx, body)
 		}
-		isOutage := retry && (!probes || !t.isUp(ctx))
+		// To split after a timeout would cost that time for each alert, if one backend of a balancer hangs.
+		isOutage := retry && (!probes || isTimeout(err) || !t.isUp(ctx))
 		if count > 1 && (isTooLarge(err) || retry && !isOutage) {
 			limit = len(body) / 2
 			continue

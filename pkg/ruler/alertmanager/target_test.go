@@ -278,3 +278,16 @@ func TestAlertsFindTheOneHealthyBackendOfABalancer(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeoutSplitsNoRequest(t *testing.T) {
+	answer504 := func(w http.ResponseWriter) { w.WriteHeader(http.StatusGatewayTimeout) }
+	// After an outage, every other request goes to a backend that hangs.
+	p := newProxied(t, answer504, func(number, _ int) bool { return number < probeEvery || number%2 == 0 })
+	n, stop := start(t, nil, nil, p.URL)
+	defer stop()
+	alerts := sized("a", 20, 100)
+	deliver(t, n, alerts)
+	sizes, got := p.seen()
+	require.Equal(t, namesOf(alerts), got)
+	require.Len(t, sizes, probeEvery+1)
+}
