@@ -52,9 +52,7 @@ func (a *App) reportStop(ctx context.Context) {
 		return
 	}
 	if !a.watermarks.Empty() {
-		if a.requests.IsRecent() {
-			a.advanceDeletesNote(time.Now())
-		}
+		a.advanceDeletesNote(time.Now())
 		a.ledger.StopUnfinished(ctx)
 		a.watermarks.AnnounceHandOver(ctx)
 		if a.ingester.HasUnflushed() {
