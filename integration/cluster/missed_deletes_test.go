@@ -30,6 +30,7 @@ func asMember(t *testing.T) []string {
 	return []string{
 		"-ring.store=memberlist", "-distributor.replication-factor=1", "-memberlist.bind-addr=127.0.0.1",
 		"-memberlist.advertise-addr=127.0.0.1", fmt.Sprint("-memberlist.bind-port=", testservers.FreePort(t)),
+		"-ingester.min-ready-duration=0s",
 	}
 }
 
