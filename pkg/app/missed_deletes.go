@@ -39,7 +39,7 @@ type deletesNote struct {
 func deletesNotePath(dir string) string { return filepath.Join(dir, "deletes-applied") }
 
 // mayMissRequests reports whether a request can be processed without this process. A single store processes its own.
-func (a *App) mayMissRequests() bool { return a.writes() && a.set.Clustered }
+func (a *App) mayMissRequests() bool { return a.set.Clustered && a.writes() }
 
 // dropOutdatedDeletesNote removes a note that the last run has not kept up, as after a rollback. Each release signs the
 // lock at its start, and only a run that keeps the note touches it afterwards.
