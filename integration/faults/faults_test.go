@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -89,7 +90,10 @@ func clusterFaults() []clusterFault {
 				require.Eventually(c.T, func() bool {
 					return c.Members[2].Metric("loki_ingester_wal_disk_full_failures_total") > before
 				}, time.Minute, 50*time.Millisecond, "it says so")
-				require.Regexp(c.T, "cannot write WAL|WAL disk nearly full", c.Members[2].Log())
+				// The counter rises before the line is logged.
+				complaint := regexp.MustCompile("cannot write WAL|WAL disk nearly full")
+				require.Eventually(c.T, func() bool { return complaint.MatchString(c.Members[2].Log()) },
+					time.Minute, 50*time.Millisecond, "it logs the cause")
 			},
 			heal: func(c *harness.Cluster, _ *harness.Load) { require.NoError(c.T, os.Remove(ballast(c, 2))) },
 		},
