@@ -173,7 +173,7 @@ func TestUsage(t *testing.T) {
 			require.Less(t, try, 10, "no service is estimated at 2 MB by all members; the last: %v", estimates)
 			service, before := fmt.Sprint("noisy", try), c.Metric(flushed)
 			pushNoise(t, c.Members[0], service, now.Add(-time.Hour))
-			harness.Eventually(t, time.Minute, "chunks are flushed", func() bool { return c.Metric(flushed) > before+3 })
+			harness.Eventually(t, time.Minute, "chunks flush", func() bool { return c.Metric(flushed) > before+3 })
 			estimates = nil
 			for _, p := range c.Members {
 				for _, s := range usageReport(t, p, "").Traffic.Services {
