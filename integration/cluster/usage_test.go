@@ -165,8 +165,8 @@ func TestUsage(t *testing.T) {
 
 	t.Run("a noisy stream counts before its skip indexes are uploaded", func(t *testing.T) {
 		const flushed = "loki_ingester_chunks_flushed_total"
-		// Replicas that get the pushes in another order, as after a hedged write, end their chunks at different lines.
-		// The estimate is then off by part of a chunk. No metric shows each such case, so another service is tried.
+		// Replicas end their chunks at different lines after a hedged write, or if one has not yet compressed the first
+		// block of so small a chunk. The estimate is then off by part of a chunk, so another service is tried.
 		var estimates []int64
 		isOff := func(bytes int64) bool { return bytes < 1.96e6 || bytes > 2.04e6 }
 		for try := 0; len(estimates) < len(c.Members) || slices.ContainsFunc(estimates, isOff); try++ {
