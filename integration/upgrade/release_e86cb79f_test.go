@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +38,7 @@ var releaseE86cb79f = release{
 // say that they are missing.
 func TestReleasedUnfinishedStop(t *testing.T) {
 	t.Parallel()
-	for _, r := range []*release{&releaseE86cb79f, &release6fdaa5e2, &release419f6c4b, &releaseCfb82018} {
+	for _, r := range releases[slices.Index(releases, &releaseE86cb79f):] {
 		t.Run(r.commit, func(t *testing.T) {
 			t.Parallel()
 			resumeUnfinishedStop(t, r)
