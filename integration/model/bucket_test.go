@@ -283,9 +283,9 @@ func (b *bucketClient) countBytes(body []byte) {
 	}
 }
 
-func (b *bucketClient) Put(ctx context.Context, key string, body []byte) error {
+func (b *bucketClient) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	b.countBytes(body)
-	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Put(ctx, key, body) })
+	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Put(ctx, key, body, opts...) })
 }
 
 func (b *bucketClient) Create(ctx context.Context, key string, body []byte) error {
@@ -293,7 +293,7 @@ func (b *bucketClient) Create(ctx context.Context, key string, body []byte) erro
 	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Create(ctx, key, body) })
 }
 
-func (b *bucketClient) Delete(ctx context.Context, key string) error {
+func (b *bucketClient) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
 	return b.request(ctx, key, func(ctx context.Context) error {
 		b.process.world.trace("%s removes %s in %s %s", b.process.member, key, b.store, b.name)
 		if !b.process.world.calm() {
@@ -301,7 +301,7 @@ func (b *bucketClient) Delete(ctx context.Context, key string) error {
 			b.server.removed[key] = true
 			b.server.mu.Unlock()
 		}
-		return b.Bucket.Delete(ctx, key)
+		return b.Bucket.Delete(ctx, key, opts...)
 	})
 }
 

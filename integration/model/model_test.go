@@ -94,7 +94,7 @@ func TestModel(t *testing.T) {
 	})
 	t.Run("power", func(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfPower, drawPowerFailures, []string{
-			"power failures with one replica", "power failures with several replicas",
+			"power failures with one replica", "power failures with several replicas", "unsynced objects dropped",
 		})
 	})
 	t.Run("changes", func(t *testing.T) {

@@ -15,27 +15,30 @@ import (
 )
 
 // opPowerFailure kills all members of a calm cluster at once, and drops every byte of their write-ahead logs that was
-// not synced. All acknowledged lines stay required. With several replicas, the last push is a second ago.
+// not synced, and every such change of a bucket in a directory. All acknowledged lines stay required. With several
+// replicas, the last push is a second ago.
 const opPowerFailure = "power-failure"
 
-// drawPowerFailures draws a history in which the power fails right after pushes, and after checkpoints and flushes.
+// drawPowerFailures draws a history in which the power fails right after pushes, and after checkpoints, flushes
+// and clean stops.
 func drawPowerFailures(seed uint64) *History {
 	r := rand.New(rand.NewPCG(seed, 17))
 	h := &History{Seed: seed, Config: drawConfig(r, seed)}
 	c := &h.Config
 	c.Members = 1 + int(seed%3)
 	c.Settings, c.Expiry = Settings{Replicas: min(c.Members, 1+int(seed%2))}, Expiry{}
-	if c.Members > 1 {
-		c.Bucket = "s3"
-	}
+	c.Bucket = []string{"local", "s3", "shared"}[seed%3]
 
 	d := newDrawer(r, h)
-	for range 4 {
+	for round := range 4 {
 		d.add(Op{Kind: opSettle})
 		d.push()
 		d.add(Op{Kind: opSleep, Sleep: oneOf(r, 0, 0, 3*time.Minute)})
 		if r.IntN(3) == 0 {
 			d.add(Op{Kind: opFlush, Members: d.one()})
+		}
+		if round == 2 {
+			d.add(Op{Kind: opStop, Members: d.all()}, Op{Kind: opStart, Members: d.all()}, Op{Kind: opSettle})
 		}
 		d.push()
 		d.add(Op{Kind: opPowerFailure}, Op{Kind: opSettle}, Op{Kind: opCheck})
@@ -64,6 +67,9 @@ func (w *world) failPower() {
 		for i, logs := range disks {
 			w.must(logs.dropUnsynced(w.members[i].disk.dir))
 			w.members[i].copies++
+		}
+		if w.cfg.Bucket != "s3" {
+			w.dropUnsyncedObjects(w.bucketDir(w.members[0]))
 		}
 	})
 }

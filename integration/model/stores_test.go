@@ -142,6 +142,9 @@ func (w *world) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
 
 func (p *process) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
 	bucket, err := p.world.openBucket(where)
+	if dir, ok := bucket.(*filesystem.Bucket); ok && err == nil {
+		bucket = syncedDirectory{dir, filepath.Base(where.Directory), &p.world.unsynced}
+	}
 	return &bucketClient{
 		Bucket:  bucket,
 		store:   where.Kind,

@@ -21,17 +21,18 @@ const flushTime = 8 * time.Second
 
 // world is a cluster with all that is around it, and the model that judges it.
 type world struct {
-	seed    uint64
-	cfg     *Config
-	oracle  *oracle
-	dir     string
-	net     *memNetwork
-	s3      map[string]*objstoretest.Memory
-	bucket  bucketServer
-	redis   sync.Map
-	client  *http.Client
-	members []*member
-	verbose bool
+	seed     uint64
+	cfg      *Config
+	oracle   *oracle
+	dir      string
+	net      *memNetwork
+	s3       map[string]*objstoretest.Memory
+	bucket   bucketServer
+	unsynced unsyncedObjects
+	redis    sync.Map
+	client   *http.Client
+	members  []*member
+	verbose  bool
 	// resting is the semaphore of atRest.
 	resting chan struct{}
 	// finish reports the result and ends the process.
@@ -89,10 +90,11 @@ func run(h *History, dir string, finish func(Result)) {
 			removed: map[string]bool{},
 			flushes: map[string]time.Time{},
 		},
-		verbose: os.Getenv(envTrace) != "",
-		resting: make(chan struct{}, 1),
-		finish:  finish,
-		result:  Result{Counts: map[string]int{}},
+		unsynced: unsyncedObjects{synced: map[objectID][]byte{}},
+		verbose:  os.Getenv(envTrace) != "",
+		resting:  make(chan struct{}, 1),
+		finish:   finish,
+		result:   Result{Counts: map[string]int{}},
 	}
 	clients := &endpoint{net: w.net, ip: clientAddress}
 	w.client = &http.Client{

@@ -112,7 +112,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	answer := "a web page"
 	switch reads := req.Method == http.MethodGet || req.Method == http.MethodHead; {
-	case resp.StatusCode/100 == 2 && isPage(resp):
+	case resp.StatusCode/100 == 2 && IsPage(resp):
 	case resp.StatusCode/100 == 3 && t.follows && !reads:
 		to, err := req.URL.Parse(resp.Header.Get("Location"))
 		if err != nil {
@@ -139,8 +139,8 @@ func route(u *url.URL) string {
 	return strings.TrimSuffix(u.Path[max(0, strings.Index(u.Path, "/api/")):], "/")
 }
 
-// isPage reports whether the body of a response is HTML, and leaves the body unread.
-func isPage(resp *http.Response) bool {
+// IsPage reports whether the body of a response is HTML, and leaves the body unread.
+func IsPage(resp *http.Response) bool {
 	kind := strings.ToLower(resp.Header.Get("Content-Type"))
 	if strings.Contains(kind, "ndjson") {
 		return false // The first bytes of a stream may take long.

@@ -35,7 +35,7 @@ type Chunks interface {
 	// CopyChunk writes the object of a chunk under the key that chunks of its time have now. The error wraps
 	// objstore.ErrNotFound if there is none.
 	CopyChunk(ctx context.Context, name schema.ChunkName) error
-	// SyncObjects makes the written objects durable.
+	// SyncObjects makes the writes and removals of objects durable.
 	SyncObjects(ctx context.Context) error
 	DeleteChunk(ctx context.Context, name schema.ChunkName) error
 	// EachChunk walks through the chunks of directories.

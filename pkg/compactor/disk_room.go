@@ -2,6 +2,7 @@ package compactor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -208,7 +209,7 @@ func (r *diskRoom) removeSelected(
 		r.metrics.chunksDeleted.Inc()
 		r.status.deleted(dayText(schema.Day(name.Through)), 1)
 	}
-	return freed, failure
+	return freed, errors.Join(failure, r.chunks.SyncObjects(ctx))
 }
 
 // diskWatchInterval is the time between two looks at the disks.

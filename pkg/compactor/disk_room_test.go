@@ -36,11 +36,11 @@ func (d *smallDisk) used() int64 {
 	return used
 }
 
-func (d *smallDisk) Put(ctx context.Context, key string, body []byte) error {
+func (d *smallDisk) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if d.used() >= d.size {
 		return syscall.ENOSPC
 	}
-	return d.Bucket.Put(ctx, key, body)
+	return d.Bucket.Put(ctx, key, body, opts...)
 }
 
 func (d *smallDisk) Create(ctx context.Context, key string, body []byte) error {

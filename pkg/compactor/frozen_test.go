@@ -72,7 +72,7 @@ func (f *freezer) begin(ctx context.Context, verb, key string) context.Context {
 	return context.WithoutCancel(ctx)
 }
 
-func (f *freezer) Put(ctx context.Context, key string, body []byte) error {
+func (f *freezer) Put(ctx context.Context, key string, body []byte, _ ...objstore.WriteOption) error {
 	return f.Bucket.Put(f.begin(ctx, "put", key), key, body)
 }
 
@@ -80,7 +80,7 @@ func (f *freezer) Create(ctx context.Context, key string, body []byte) error {
 	return f.Bucket.Create(f.begin(ctx, "create", key), key, body)
 }
 
-func (f *freezer) Delete(ctx context.Context, key string) error {
+func (f *freezer) Delete(ctx context.Context, key string, _ ...objstore.WriteOption) error {
 	return f.Bucket.Delete(f.begin(ctx, "delete", key), key)
 }
 

@@ -204,7 +204,7 @@ func (m *manifest) write(ctx context.Context, b objstore.Bucket) error {
 	if err := b.Put(ctx, m.key, body); err != nil {
 		return fmt.Errorf("cannot write %s, the compactor's record of replaced index files: %w", m.key, err)
 	}
-	return objstore.Sync(ctx, b)
+	return nil
 }
 
 // Superseded returns the keys of the superseded and the revoked index files in a bucket. Only lookups that began before

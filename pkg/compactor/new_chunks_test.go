@@ -44,12 +44,12 @@ func (b *dyingBucket) write(key string, do func() error) error {
 	return err
 }
 
-func (b *dyingBucket) Put(ctx context.Context, key string, body []byte) error {
-	return b.write(key, func() error { return b.Bucket.Put(ctx, key, body) })
+func (b *dyingBucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
+	return b.write(key, func() error { return b.Bucket.Put(ctx, key, body, opts...) })
 }
 
-func (b *dyingBucket) Delete(ctx context.Context, key string) error {
-	return b.write(key, func() error { return b.Bucket.Delete(ctx, key) })
+func (b *dyingBucket) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
+	return b.write(key, func() error { return b.Bucket.Delete(ctx, key, opts...) })
 }
 
 func isChunkKey(key string) bool { return strings.HasPrefix(key, "acme/") }

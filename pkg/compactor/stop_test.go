@@ -17,11 +17,11 @@ type unwritableBucket struct {
 	broken bool
 }
 
-func (b *unwritableBucket) Put(ctx context.Context, key string, body []byte) error {
+func (b *unwritableBucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if b.broken {
 		return errors.New("unavailable")
 	}
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 func TestUnreleasedLockDoesNotFailTheStop(t *testing.T) {

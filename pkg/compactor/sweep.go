@@ -344,17 +344,17 @@ func (o *openTable) names(ps schema.Periods, m marks.Mark) (bool, error) {
 func (g *garbageCollector) remove(
 	ctx context.Context, c *collection, chunks []marks.Mark, of marks.Object,
 ) (young int, err error) {
-	group, ctx := errgroup.WithContext(ctx)
+	group, removing := errgroup.WithContext(ctx)
 	group.SetLimit(g.cfg.DeleteWorkers)
 	var mu sync.Mutex
 	var refused error
 	days := map[int64]int{}
 	for _, m := range chunks {
-		if ctx.Err() != nil {
+		if removing.Err() != nil {
 			break
 		}
 		group.Go(func() error {
-			removed, isYoung, err := g.removeChunk(ctx, c, m.Name, of)
+			removed, isYoung, err := g.removeChunk(removing, c, m.Name, of)
 			mu.Lock()
 			defer mu.Unlock()
 			if isYoung {
@@ -370,7 +370,10 @@ func (g *garbageCollector) remove(
 			return err
 		})
 	}
-	err = group.Wait()
+	// A chunk that a power failure brought back would have no mark any more.
+	if err = group.Wait(); err == nil && len(chunks) > young {
+		err = g.chunks.SyncObjects(ctx)
+	}
 	for day, n := range days {
 		g.status.deleted(dayText(day), n)
 		g.logger.Info("unreferenced chunks deleted", "day", dayText(day), "chunks", n)

@@ -15,7 +15,6 @@ import (
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/objstore"
 )
 
 // An expired chunk comes back when the retention keeps it again, as long as its object exists:
@@ -226,10 +225,7 @@ func (u *undo) withdraw(ctx context.Context, r *undoneRecord) error {
 	if err := r.rest.Finish(ctx); err != nil {
 		return err
 	}
-	if err := u.marks.arrivals.remove(ctx, r.Object, r.rest.Keys()...); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, r.Bucket)
+	return u.marks.arrivals.remove(ctx, r.Object, r.rest.Keys()...)
 }
 
 // close removes the local files. If that fails, they are removed at the next start.

@@ -128,11 +128,11 @@ type refusing struct {
 	prefix string
 }
 
-func (r *refusing) Put(ctx context.Context, key string, body []byte) error {
+func (r *refusing) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if strings.HasPrefix(key, r.prefix) {
 		return errors.New("refused")
 	}
-	return r.Bucket.Put(ctx, key, body)
+	return r.Bucket.Put(ctx, key, body, opts...)
 }
 
 func TestSecondExpiryHasItsOwnDelay(t *testing.T) {

@@ -45,7 +45,7 @@ func (e *event) put(ctx context.Context, b objstore.Bucket) error {
 	if err := b.Put(ctx, e.key(), body); err != nil {
 		return fmt.Errorf("cannot write delete request %s: %w", e.ID, err)
 	}
-	return objstore.Sync(ctx, b)
+	return nil
 }
 
 // readEvents returns all events by key. An event that is removed meanwhile is in the table, which is read after this.

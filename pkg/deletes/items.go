@@ -110,7 +110,7 @@ func (Items) Add(ctx context.Context, b objstore.Bucket, items map[string]home.I
 			return err
 		}
 	}
-	return objstore.Sync(ctx, b)
+	return nil
 }
 
 func addIfPending(ctx context.Context, b objstore.Bucket, request home.Item) error {

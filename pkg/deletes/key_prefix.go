@@ -43,7 +43,7 @@ func (p *place) writeNote(ctx context.Context, key string, note any) error {
 	if err != nil {
 		return err
 	}
-	return p.putSynced(ctx, key, body)
+	return p.bucket.Put(ctx, key, body)
 }
 
 // findTable returns the object of the table that counts, under whichever prefix it is. The error wraps

@@ -119,11 +119,3 @@ func (p *place) has(t *requestTable) bool {
 	same := maps.Equal(t.parts, p.stored.parts) && maps.Equal(t.generations, p.stored.generations)
 	return same && !p.copies.outdated() && !p.misplaced
 }
-
-// putSynced stores an object durably.
-func (p *place) putSynced(ctx context.Context, key string, body []byte) error {
-	if err := p.bucket.Put(ctx, key, body); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, p.bucket)
-}

@@ -128,7 +128,7 @@ func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, 
 		return err
 	}
 	defer release()
-	if err := s.putSynced(ctx, r.key, body); err != nil {
+	if err := s.bucket.Put(ctx, r.key, body); err != nil {
 		return fmt.Errorf("cannot record which chunks were replaced for a delete request: %w", err)
 	}
 	s.replaced[r.key] = r

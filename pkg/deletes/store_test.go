@@ -400,9 +400,9 @@ func (b *counting) Get(ctx context.Context, key string) ([]byte, error) {
 	return b.Bucket.Get(ctx, key)
 }
 
-func (b *counting) Put(ctx context.Context, key string, body []byte) error {
+func (b *counting) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	b.calls++
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 func (b *counting) List(

@@ -131,7 +131,7 @@ func (p *place) writeTable(ctx context.Context, object []byte, checkHeld func() 
 		if err := checkHeld(); err != nil {
 			return err
 		}
-		if err := p.putSynced(ctx, key, object); err != nil {
+		if err := p.bucket.Put(ctx, key, object); err != nil {
 			return err
 		}
 	}

@@ -27,10 +27,10 @@ type ObjectInfo struct {
 
 // Bucket is a flat store of immutable objects. Keys are UTF-8 without a leading slash; a slash only separates names.
 // Implementations are safe for concurrent use. Reads see a write once Put has returned (read your writes); a listing
-// may lag behind.
+// may lag behind. A change survives a power failure once its call has returned, unless the call has a WriteOption.
 type Bucket interface {
 	// Put stores body under key, whole or not at all, replacing what was there. It keeps no reference to body.
-	Put(ctx context.Context, key string, body []byte) error
+	Put(ctx context.Context, key string, body []byte, opts ...WriteOption) error
 	// Create is Put for a key that is free, or returns ErrExists: of several concurrent calls, one succeeds. After a
 	// network failure an attempt may have succeeded unnoticed, so that a retry finds the key taken: the body should
 	// identify its writer. Some stores have no conditional puts, and refuse the call or replace the object: a caller
@@ -44,7 +44,7 @@ type Bucket interface {
 	// Stat describes the object, or returns ErrNotFound.
 	Stat(ctx context.Context, key string) (ObjectInfo, error)
 	// Delete removes the object; an absent one is no error.
-	Delete(ctx context.Context, key string) error
+	Delete(ctx context.Context, key string, opts ...WriteOption) error
 	// List calls fn for each object whose key begins with prefix. The objects of one directory come in ascending
 	// order. The order across directories depends on the server. An error of fn ends the listing and is returned.
 	List(ctx context.Context, prefix string, fn func(ObjectInfo) error, opts ...ListOption) error
@@ -56,14 +56,25 @@ type Bucket interface {
 	Name() string
 }
 
+// WriteOption is a reason why a Put or a Delete need not wait for the disk of a directory. A power failure may undo
+// such a change, or leave the object empty.
+type WriteOption int
+
+const (
+	// Derived is for an object that can be made again, and whose readers do without it if it is damaged.
+	Derived WriteOption = iota
+	// Batched is for one of many changes, after which the caller calls Sync before it relies on any.
+	Batched
+)
+
 // unwrapper is implemented by decorators of one bucket, so that Sync and Close find the bucket inside.
 type unwrapper interface{ Unwrap() Bucket }
 
 // unwrappers is implemented by decorators of several buckets.
 type unwrappers interface{ UnwrapAll() []Bucket }
 
-// Sync returns when everything put into the bucket before is on stable storage. It does nothing for buckets that store
-// synchronously.
+// Sync returns when all earlier changes of the bucket are on stable storage, also those with a WriteOption. It waits
+// for the whole file system of a directory, and does nothing for other buckets.
 func Sync(ctx context.Context, b Bucket) error {
 	return EachInner(b, func(inner Bucket) error {
 		if s, ok := inner.(interface{ Sync(context.Context) error }); ok {

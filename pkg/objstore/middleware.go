@@ -30,9 +30,9 @@ func (a *middleware) Name() string { return a.inner.Name() }
 func (a *middleware) Unwrap() Bucket { return a.inner }
 
 // Put implements Bucket.
-func (a *middleware) Put(ctx context.Context, key string, body []byte) error {
+func (a *middleware) Put(ctx context.Context, key string, body []byte, opts ...WriteOption) error {
 	return a.call(ctx, opPut, func(ctx context.Context) (int64, error) {
-		return int64(len(body)), a.inner.Put(ctx, key, body)
+		return int64(len(body)), a.inner.Put(ctx, key, body, opts...)
 	})
 }
 
@@ -68,9 +68,9 @@ func (a *middleware) Stat(ctx context.Context, key string) (ObjectInfo, error) {
 }
 
 // Delete implements Bucket.
-func (a *middleware) Delete(ctx context.Context, key string) error {
+func (a *middleware) Delete(ctx context.Context, key string, opts ...WriteOption) error {
 	return a.call(ctx, opDelete, func(ctx context.Context) (int64, error) {
-		return 0, a.inner.Delete(ctx, key)
+		return 0, a.inner.Delete(ctx, key, opts...)
 	})
 }
 

@@ -37,7 +37,7 @@ func QuarantineCopy(ctx context.Context, b Bucket, key string) (to string, err e
 	if err := b.Put(ctx, to, body); err != nil {
 		return "", err
 	}
-	return to, Sync(ctx, b)
+	return to, nil
 }
 
 // readDamaged is Get for an object that may differ from what was put.

@@ -18,13 +18,17 @@ type readOnly struct{ Bucket }
 func (r *readOnly) Unwrap() Bucket { return r.Bucket }
 
 // Put implements Bucket.
-func (*readOnly) Put(_ context.Context, key string, _ []byte) error { return refuseChange(key) }
+func (*readOnly) Put(_ context.Context, key string, _ []byte, _ ...WriteOption) error {
+	return refuseChange(key)
+}
 
 // Create implements Bucket.
 func (*readOnly) Create(_ context.Context, key string, _ []byte) error { return refuseChange(key) }
 
 // Delete implements Bucket.
-func (*readOnly) Delete(_ context.Context, key string) error { return refuseChange(key) }
+func (*readOnly) Delete(_ context.Context, key string, _ ...WriteOption) error {
+	return refuseChange(key)
+}
 
 func refuseChange(key string) error {
 	return fmt.Errorf("cannot change object %s: %w", key, ErrReadOnly)

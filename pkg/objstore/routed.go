@@ -7,12 +7,12 @@ import "context"
 type routed func(ctx context.Context, key string) (Bucket, string, error)
 
 // Put implements Bucket.
-func (r routed) Put(ctx context.Context, key string, body []byte) error {
+func (r routed) Put(ctx context.Context, key string, body []byte, opts ...WriteOption) error {
 	b, at, err := r(ctx, key)
 	if err != nil {
 		return err
 	}
-	return b.Put(ctx, at, body)
+	return b.Put(ctx, at, body, opts...)
 }
 
 // Create implements Bucket.
@@ -56,10 +56,10 @@ func (r routed) Stat(ctx context.Context, key string) (ObjectInfo, error) {
 }
 
 // Delete implements Bucket.
-func (r routed) Delete(ctx context.Context, key string) error {
+func (r routed) Delete(ctx context.Context, key string, opts ...WriteOption) error {
 	b, at, err := r(ctx, key)
 	if err != nil {
 		return err
 	}
-	return b.Delete(ctx, at)
+	return b.Delete(ctx, at, opts...)
 }

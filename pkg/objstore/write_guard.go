@@ -41,11 +41,11 @@ type guarded struct{ Bucket }
 func (g *guarded) Unwrap() Bucket { return g.Bucket }
 
 // Put implements Bucket.
-func (g *guarded) Put(ctx context.Context, key string, body []byte) error {
+func (g *guarded) Put(ctx context.Context, key string, body []byte, opts ...WriteOption) error {
 	if err := g.checkWrite(ctx, key); err != nil {
 		return err
 	}
-	return g.Bucket.Put(ctx, key, body)
+	return g.Bucket.Put(ctx, key, body, opts...)
 }
 
 // Create implements Bucket.
@@ -57,11 +57,11 @@ func (g *guarded) Create(ctx context.Context, key string, body []byte) error {
 }
 
 // Delete implements Bucket.
-func (g *guarded) Delete(ctx context.Context, key string) error {
+func (g *guarded) Delete(ctx context.Context, key string, opts ...WriteOption) error {
 	if err := g.checkWrite(ctx, key); err != nil {
 		return err
 	}
-	return g.Bucket.Delete(ctx, key)
+	return g.Bucket.Delete(ctx, key, opts...)
 }
 
 func (g *guarded) checkWrite(ctx context.Context, key string) error {

@@ -29,11 +29,11 @@ type coarseBucket struct {
 	hidden atomic.Pointer[string]
 }
 
-func (b *coarseBucket) Put(ctx context.Context, key string, body []byte) error {
+func (b *coarseBucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if b.refusesPuts.Load() {
 		return objstore.ErrUnavailable
 	}
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 func (b *coarseBucket) Get(ctx context.Context, key string) ([]byte, error) {

@@ -25,14 +25,14 @@ type savingBucket struct {
 	down  atomic.Bool
 }
 
-func (b *savingBucket) Put(ctx context.Context, key string, body []byte) error {
+func (b *savingBucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if b.down.Load() {
 		return errors.New("down")
 	}
 	if strings.HasPrefix(key, StatePrefix) {
 		b.saves.Add(1)
 	}
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 func clusterWithGroups(t *testing.T, groups int, rule rules.Rule) (*testCluster, *savingBucket) {

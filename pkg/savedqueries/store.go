@@ -112,10 +112,7 @@ func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
 		return fmt.Errorf("%w: the tenant has %d; delete one, or raise logstore.saved_queries.max_per_tenant",
 			ErrLimit, len(keys))
 	}
-	if err = s.bucket.Put(ctx, key, body); err == nil {
-		err = objstore.Sync(ctx, s.bucket)
-	}
-	if err != nil {
+	if err := s.bucket.Put(ctx, key, body); err != nil {
 		return fmt.Errorf("cannot save the query: %w", err)
 	}
 	return nil

@@ -287,7 +287,7 @@ func testShutdownTimeout(t *testing.T, store string) {
 
 type hangingBucket struct{ objstore.Bucket }
 
-func (hangingBucket) Put(ctx context.Context, _ string, _ []byte) error {
+func (hangingBucket) Put(ctx context.Context, _ string, _ []byte, _ ...objstore.WriteOption) error {
 	<-ctx.Done()
 	return ctx.Err()
 }

@@ -40,11 +40,11 @@ type brokenBucket struct {
 
 var errBroken = errors.New("the bucket is broken")
 
-func (b *brokenBucket) Put(ctx context.Context, key string, body []byte) error {
+func (b *brokenBucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if b.failPut.Load() {
 		return errBroken
 	}
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 func (b *brokenBucket) List(

@@ -214,11 +214,11 @@ func TestDaysBeforeTheFirstShortFormCostNoRequest(t *testing.T) {
 // refusingShortForms is a bucket that takes no short forms.
 type refusingShortForms struct{ objstore.Bucket }
 
-func (b refusingShortForms) Put(ctx context.Context, key string, body []byte) error {
+func (b refusingShortForms) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if strings.HasPrefix(key, ShortPrefix) {
 		return errBroken
 	}
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 func TestUploadNeedsNoShortForm(t *testing.T) {

@@ -39,10 +39,11 @@ func (s *Store) ObjectSizes(ctx context.Context, refs []model.ChunkRef) (map[mod
 	return s.skipIndexes.ObjectSizes(ctx, refs)
 }
 
-// DeleteChunk removes a chunk's object; an absent one is no error. No index may reference it any more.
+// DeleteChunk removes a chunk's object; an absent one is no error. No index may reference it any more. The
+// removal is not durable before SyncObjects.
 func (s *Store) DeleteChunk(ctx context.Context, name schema.ChunkName) error {
 	o := s.storeOf(name.ChunkRef)
-	if err := o.Bucket.Delete(ctx, o.ChunkKey(name)); err != nil {
+	if err := o.Bucket.Delete(ctx, o.ChunkKey(name), objstore.Batched); err != nil {
 		return fmt.Errorf("cannot delete chunk %s: %w", name.Key(), err)
 	}
 	return nil
@@ -58,7 +59,7 @@ func (s *Store) CopyChunk(ctx context.Context, name schema.ChunkName) error {
 	return err
 }
 
-// SyncObjects makes all chunks durable that PutObject wrote.
+// SyncObjects makes all changes of PutObject and DeleteChunk durable.
 func (s *Store) SyncObjects(ctx context.Context) error {
 	var errs []error
 	done := map[objstore.Bucket]bool{}
@@ -147,10 +148,7 @@ func (s *Store) EraseSkipIndexes(ctx context.Context, e *skipstore.Erasure) erro
 		}
 	}
 
-	if err := s.skipIndexes.Erase(ctx, buckets, e); err != nil || !e.Changed {
-		return err
-	}
-	return s.SyncObjects(ctx)
+	return s.skipIndexes.Erase(ctx, buckets, e)
 }
 
 // BuildSkipIndex reads a chunk and builds its skip index. SkipIndexes().FlushBuffer writes it. Errors are those of a

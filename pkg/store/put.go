@@ -13,6 +13,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 )
 
 var pointPut = failpoint.New("store/put", "a chunk is uploaded, but the write is not yet confirmed")
@@ -31,7 +32,8 @@ func (s *Store) PutChunk(ctx context.Context, ref model.ChunkRef, object []byte,
 }
 
 // PutObject writes a chunk's object alone, and reports whether it did: another replica may have written the same. The
-// chunk is not found before PutIndex. The object's bytes are not retained.
+// chunk is not found before PutIndex, nor durable before SyncObjects.
+// The object's bytes are not retained.
 func (s *Store) PutObject(ctx context.Context, ref model.ChunkRef, object []byte) (written bool, err error) {
 	c := schema.ChunkName{ChunkRef: ref, Layout: s.deps.Periods.LayoutOf(ref.From)}
 	o := s.storeOf(ref)
@@ -40,7 +42,7 @@ func (s *Store) PutObject(ctx context.Context, ref model.ChunkRef, object []byte
 		s.metrics.deduped.Inc()
 		return false, nil
 	}
-	if err := o.Bucket.Put(ctx, o.ChunkKey(c), object); err != nil {
+	if err := o.Bucket.Put(ctx, o.ChunkKey(c), object, objstore.Batched); err != nil {
 		return false, fmt.Errorf("cannot write chunk %s to %s: %w", c.Key(), o.Bucket.Name(), err)
 	}
 	if s.deps.Written != nil { // Also with replicas: members of earlier versions upload whatever the cache lacks.

@@ -329,7 +329,9 @@ type failingBucket struct{ objstore.Bucket }
 
 var errBucket = errors.New("the bucket is full")
 
-func (failingBucket) Put(context.Context, string, []byte) error { return errBucket }
+func (failingBucket) Put(context.Context, string, []byte, ...objstore.WriteOption) error {
+	return errBucket
+}
 
 // TestObjectBeforeRows checks that a chunk whose object could not be written has no index rows.
 func TestObjectBeforeRows(t *testing.T) {
@@ -357,9 +359,9 @@ func (b *countingBucket) Stat(ctx context.Context, key string) (objstore.ObjectI
 	return info, err
 }
 
-func (b *countingBucket) Put(ctx context.Context, key string, body []byte) error {
+func (b *countingBucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	b.puts++
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 // TestWrittenTwice writes an object that another replica has written, and one that was deleted after that.

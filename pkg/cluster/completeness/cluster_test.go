@@ -289,11 +289,11 @@ func (m *testMember) request() (lag time.Duration, err error) {
 	return lag, err
 }
 
-func (m *testMember) Put(ctx context.Context, key string, body []byte) error {
+func (m *testMember) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if _, err := m.request(); err != nil {
 		return err
 	}
-	return m.Bucket.Put(ctx, key, body)
+	return m.Bucket.Put(ctx, key, body, opts...)
 }
 
 func (m *testMember) List(

@@ -72,10 +72,10 @@ func (h *hooked) change(op, key string, do func() error) error {
 	return h.tell(op, key, true)
 }
 
-func (h *hooked) Put(ctx context.Context, key string, body []byte) error {
+func (h *hooked) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	return h.change("put", key, func() error {
 		h.dates.Store(key, *h.now)
-		return h.Bucket.Put(ctx, key, body)
+		return h.Bucket.Put(ctx, key, body, opts...)
 	})
 }
 
@@ -90,8 +90,8 @@ func (h *hooked) List(
 	}, opts...)
 }
 
-func (h *hooked) Delete(ctx context.Context, key string) error {
-	return h.change("delete", key, func() error { return h.Bucket.Delete(ctx, key) })
+func (h *hooked) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
+	return h.change("delete", key, func() error { return h.Bucket.Delete(ctx, key, opts...) })
 }
 
 func (c *counting) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {

@@ -348,10 +348,7 @@ func (j *job) copyChunks(ctx context.Context, missing []uncopied) error {
 	for i, c := range missing {
 		objects[c.ref] = read[i]
 	}
-	if err := j.Copies.CopyStored(ctx, objects); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, j.t.chunks)
+	return j.Copies.CopyStored(ctx, objects)
 }
 
 // earlier returns the earlier of two times, unless that is zero.

@@ -53,12 +53,12 @@ func (b *slowBucket) GetRange(ctx context.Context, key string, offset, length in
 	return b.Bucket.GetRange(ctx, key, offset, length)
 }
 
-func (b *slowBucket) Put(ctx context.Context, key string, body []byte) error {
+func (b *slowBucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	b.record("put " + key)
 	if err := b.failure("put " + key); err != nil {
 		return err
 	}
-	return b.Bucket.Put(ctx, key, body)
+	return b.Bucket.Put(ctx, key, body, opts...)
 }
 
 func (b *slowBucket) failure(request string) error {
@@ -70,11 +70,11 @@ func (b *slowBucket) failure(request string) error {
 	return b.fail(request)
 }
 
-func (b *slowBucket) Delete(ctx context.Context, key string) error {
+func (b *slowBucket) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
 	if err := b.failure("delete " + key); err != nil {
 		return err
 	}
-	return b.Bucket.Delete(ctx, key)
+	return b.Bucket.Delete(ctx, key, opts...)
 }
 
 func (b *slowBucket) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {

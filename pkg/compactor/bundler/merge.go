@@ -148,5 +148,5 @@ func (s *Bundler) writeRows(
 		s.metrics.mergedBytes.Add(float64(len(data)))
 		result.Written = append(result.Written, skipstore.ListedBundle{BundleName: name, Size: int64(len(data))})
 	}
-	return result, objstore.Sync(ctx, bucket)
+	return result, nil
 }

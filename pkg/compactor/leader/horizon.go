@@ -82,9 +82,6 @@ func (t *Term) AnnounceHorizon(ctx context.Context, removed *Horizon) error {
 	if err := n.write(ctx); err != nil {
 		return err
 	}
-	if err := objstore.Sync(ctx, n.bucket); err != nil {
-		return err
-	}
 	// A notice that cannot be removed now is removed after the next one.
 	t.horizons = append(slices.DeleteFunc(t.horizons, func(old *Notice) bool { return old.Remove(ctx) == nil }), n)
 	return nil

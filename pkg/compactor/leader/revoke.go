@@ -45,7 +45,7 @@ func (l *Lock) revoke(ctx context.Context, upload *Notice) (*Notice, error) {
 		if len(missing) > 0 {
 			current = l.newNotice(upload.bucket, kindRevoked, upload.key+strconv.Itoa(len(missing)))
 			current.Files, current.Expires = missing, l.deps.Now().Add(doubt).UnixMilli()
-			err = errors.Join(current.write(ctx), objstore.Sync(ctx, upload.bucket))
+			err = current.write(ctx)
 		}
 		if err == nil && outdated != nil {
 			err = outdated.Remove(ctx)

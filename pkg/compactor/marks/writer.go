@@ -103,7 +103,7 @@ func (w *Writer) Finish(ctx context.Context) error {
 		w.keys = append(w.keys, o.Key)
 	}
 	w.parts = nil
-	return objstore.Sync(ctx, w.bucket)
+	return nil
 }
 
 // Keys returns the keys of the stored objects.

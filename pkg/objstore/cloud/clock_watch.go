@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// clockWatch is a transport that compares the header Date of each response with the local clock.
+// clockWatch is a transport that compares the header Date of each response with the local clock. All
+// requests to a store pass through it, so it also rejects pages of HTML.
 type clockWatch struct {
 	*http.Transport
 	off atomic.Pointer[time.Duration]
@@ -15,8 +16,14 @@ type clockWatch struct {
 // RoundTrip implements http.RoundTripper.
 func (w *clockWatch) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := w.Transport.RoundTrip(r)
-	if err != nil || answer.Header.Get("Age") != "" { // a cached response has the Date of the original one
-		return answer, err
+	if err == nil {
+		err = rejectPage(r, answer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if answer.Header.Get("Age") != "" { // a cached response has the Date of the original one
+		return answer, nil
 	}
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
 		off := time.Since(date)

@@ -18,7 +18,7 @@ import (
 // an object only if it is missing or archived.
 func TestReadErrors(t *testing.T) {
 	ofS3 := func(status int, code string) error {
-		resp := &smithyhttp.Response{Response: &http.Response{StatusCode: status}}
+		resp := &smithyhttp.Response{Response: &http.Response{StatusCode: status, Request: new(http.Request)}}
 		cause := &smithyhttp.ResponseError{Response: resp, Err: &smithy.GenericAPIError{Code: code}}
 		return requestError(t.Context(), t.Context(), &awshttp.ResponseError{ResponseError: cause})
 	}

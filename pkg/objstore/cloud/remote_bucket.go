@@ -48,10 +48,13 @@ func (c *connection) Close() error {
 type remoteBucket struct{ remoteClient }
 
 // onObject runs a request for an object unless its key is bad. The error says what could not be done with it.
-func (b remoteBucket) onObject(what, key string, do func() error) error {
+func (b remoteBucket) onObject(ctx context.Context, what, key string, do func() error) error {
 	err := b.check(key)
 	if err == nil {
 		err = do()
+	}
+	if errors.Is(err, errForeign404) {
+		err = b.confirmAbsent(ctx, key)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot %s object %s: %w", what, key, err)
@@ -60,18 +63,18 @@ func (b remoteBucket) onObject(what, key string, do func() error) error {
 }
 
 // Put implements Bucket.
-func (b remoteBucket) Put(ctx context.Context, key string, body []byte) error {
-	return b.onObject("put", key, func() error { return b.putObject(ctx, key, body, false) })
+func (b remoteBucket) Put(ctx context.Context, key string, body []byte, _ ...objstore.WriteOption) error {
+	return b.onObject(ctx, "put", key, func() error { return b.putObject(ctx, key, body, false) })
 }
 
 // Create implements Bucket. A server that does not support conditional requests may replace an object.
 func (b remoteBucket) Create(ctx context.Context, key string, body []byte) error {
-	return b.onObject("create", key, func() error { return b.putObject(ctx, key, body, true) })
+	return b.onObject(ctx, "create", key, func() error { return b.putObject(ctx, key, body, true) })
 }
 
 // Get implements Bucket.
 func (b remoteBucket) Get(ctx context.Context, key string) (body []byte, err error) {
-	err = b.onObject("get", key, func() error {
+	err = b.onObject(ctx, "get", key, func() error {
 		o, err := b.getObject(ctx, key, "")
 		if err == nil {
 			body, err = o.whole()
@@ -83,7 +86,7 @@ func (b remoteBucket) Get(ctx context.Context, key string) (body []byte, err err
 
 // GetRange implements Bucket.
 func (b remoteBucket) GetRange(ctx context.Context, key string, offset, length int64) (body []byte, err error) {
-	err = b.onObject("get a part of", key, func() (err error) {
+	err = b.onObject(ctx, "get a part of", key, func() (err error) {
 		if err := objstore.CheckRange(offset, length); err != nil {
 			return err
 		}
@@ -109,7 +112,7 @@ func (b remoteBucket) GetRange(ctx context.Context, key string, offset, length i
 
 // Stat implements Bucket.
 func (b remoteBucket) Stat(ctx context.Context, key string) (info objstore.ObjectInfo, err error) {
-	err = b.onObject("stat", key, func() (err error) {
+	err = b.onObject(ctx, "stat", key, func() (err error) {
 		info, err = b.statObject(ctx, key)
 		return err
 	})
@@ -117,13 +120,12 @@ func (b remoteBucket) Stat(ctx context.Context, key string) (info objstore.Objec
 }
 
 // Delete implements Bucket.
-func (b remoteBucket) Delete(ctx context.Context, key string) error {
-	return b.onObject("delete", key, func() error {
-		if err := b.deleteObject(ctx, key); !errors.Is(err, objstore.ErrNotFound) {
-			return err
-		}
+func (b remoteBucket) Delete(ctx context.Context, key string, _ ...objstore.WriteOption) error {
+	err := b.onObject(ctx, "delete", key, func() error { return b.deleteObject(ctx, key) })
+	if errors.Is(err, objstore.ErrNotFound) {
 		return nil
-	})
+	}
+	return err
 }
 
 // List implements Bucket.

@@ -1,6 +1,7 @@
 package cloud
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/smithy-go"
@@ -77,6 +79,12 @@ func answerError(answer *awshttp.ResponseError, err error) error {
 			answer.Err), Temporary: true}
 	}
 	if e.Status == http.StatusNotFound && e.Code != "NoSuchBucket" {
+		// The response to a HEAD has no body, and so no code. Its type is that of an error of S3, if it has one.
+		kind := cmp.Or(answer.Response.Header.Get("Content-Type"), "xml")
+		hasOwnType := answer.Response.Request.Method == http.MethodHead && strings.Contains(kind, "xml")
+		if e.Code != "NoSuchKey" && e.RequestID == "" && !hasOwnType {
+			return errForeign404
+		}
 		return objstore.ErrNotFound
 	}
 	if slices.Contains(archivedCodes, e.Code) {

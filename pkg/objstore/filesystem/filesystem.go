@@ -11,9 +11,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 
+	"logstore/internal/atomicfile"
 	"logstore/pkg/objstore"
 )
 
@@ -38,12 +40,14 @@ func (c Config) Validate() error {
 
 // Bucket is a bucket in a directory. Each object is a file with its key as path (names.go has the
 // exception). Keys cannot lead out of the directory; a symbolic link inside it is followed, so that parts of it may
-// lie on other disks. An object survives a crash of the process as soon as Put returns, and a crash of the machine
-// once Sync has returned.
+// lie on other disks. A change survives a crash of the machine as soon as its call returns. With an
+// objstore.WriteOption it survives a crash of the process then, and one of the machine once Sync has returned.
 type Bucket struct {
 	root  string
 	run   uint64 // distinguishes the temporary files of processes that share the directory
 	temps atomic.Uint64
+	// rootSynced syncs the directories above the root, which New may have created.
+	rootSynced sync.Once
 }
 
 // New opens a bucket and creates its directory if that is missing.
@@ -69,10 +73,10 @@ func (b *Bucket) Name() string { return "filesystem " + b.root }
 
 // Put implements objstore.Bucket. The body is written to a temporary file in the object's directory, which is then renamed, so
 // that no reader ever sees half an object.
-func (b *Bucket) Put(ctx context.Context, key string, body []byte) error {
+func (b *Bucket) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	path, err := b.path(ctx, key)
 	if err == nil {
-		err = b.put(path, body)
+		err = b.place(path, body, renameObject, len(opts) == 0)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot put object %s: %w", key, err)
@@ -84,7 +88,7 @@ func (b *Bucket) Put(ctx context.Context, key string, body []byte) error {
 func (b *Bucket) Create(ctx context.Context, key string, body []byte) error {
 	path, err := b.path(ctx, key)
 	if err == nil {
-		err = b.place(path, body, linkNew)
+		err = b.place(path, body, linkNew, true)
 	}
 	if errors.Is(err, fs.ErrExist) {
 		err = objstore.ErrExists
@@ -103,23 +107,27 @@ func linkNew(temp, path string) error {
 	return os.Remove(temp)
 }
 
-func (b *Bucket) put(path string, body []byte) error { return b.place(path, body, renameObject) }
-
 // place writes the body to a temporary file and gives it its name with a function that does so atomically: a rename
-// replaces an existing file, a link does not.
-func (b *Bucket) place(path string, body []byte, name func(temp, path string) error) error {
+// replaces an existing file, a link does not. A durable file is synced before it gets its name, so that a power failure
+// leaves the old object or the new one.
+func (b *Bucket) place(path string, body []byte, name func(temp, path string) error, isDurable bool) error {
 	file, err := b.createTemp(path)
 	if err != nil {
 		return err
 	}
 	temp := file.Name()
 	_, err = file.Write(body)
+	if err == nil && isDurable {
+		err = file.Sync()
+	}
 	err = cmp.Or(err, file.Close())
 	if err == nil {
 		err = name(temp, path)
 	}
 	if err != nil {
 		_ = os.Remove(temp)
+	} else if isDurable {
+		err = b.syncDirectories(path)
 	}
 	return err
 }
@@ -203,10 +211,13 @@ func (b *Bucket) Stat(ctx context.Context, key string) (objstore.ObjectInfo, err
 }
 
 // Delete implements objstore.Bucket. Directories that it leaves empty are removed as well.
-func (b *Bucket) Delete(ctx context.Context, key string) error {
+func (b *Bucket) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
 	path, err := b.path(ctx, key)
 	if err == nil {
 		err = b.remove(path)
+	}
+	if err == nil && len(opts) == 0 {
+		err = b.syncDirectories(path)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot delete object %s: %w", key, err)
@@ -232,7 +243,24 @@ func (b *Bucket) remove(path string) error {
 	return nil
 }
 
-// Sync returns when all objects put before are on the disk. It waits for everything else that was written to the same file
+// syncDirectories makes the name of a file durable, or its removal. It syncs all directories up to the root, since
+// another writer may have created one of them without a sync. A directory that was removed is synced with its parent.
+func (b *Bucket) syncDirectories(path string) error {
+	b.rootSynced.Do(func() {
+		for dir := b.root; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+			_ = atomicfile.SyncDir(filepath.Dir(dir)) // A directory that cannot be synced was not made by this process.
+		}
+	})
+	for len(path) > len(b.root) {
+		path = filepath.Dir(path)
+		if err := ignoreAbsent(atomicfile.SyncDir(path)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Sync returns when all earlier changes are on the disk. It waits for everything else that was written to the same file
 // system too.
 func (b *Bucket) Sync(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {

@@ -61,11 +61,11 @@ func (c client) request(write bool) error {
 	return nil
 }
 
-func (c client) Put(ctx context.Context, key string, body []byte) error {
+func (c client) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if err := c.request(true); err != nil {
 		return err
 	}
-	return c.Memory.Put(ctx, key, body)
+	return c.Memory.Put(ctx, key, body, opts...)
 }
 
 func (c client) Create(ctx context.Context, key string, body []byte) error {
@@ -75,11 +75,11 @@ func (c client) Create(ctx context.Context, key string, body []byte) error {
 	return c.Memory.Create(ctx, key, body)
 }
 
-func (c client) Delete(ctx context.Context, key string) error {
+func (c client) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
 	if err := c.request(true); err != nil {
 		return err
 	}
-	return c.Memory.Delete(ctx, key)
+	return c.Memory.Delete(ctx, key, opts...)
 }
 
 func (c client) Get(ctx context.Context, key string) ([]byte, error) {

@@ -255,8 +255,8 @@ func read[T any](ctx context.Context, h *Home, get func(objstore.Bucket) (T, err
 }
 
 // Put implements objstore.Bucket.
-func (h *Home) Put(ctx context.Context, key string, body []byte) error {
-	return h.write(ctx, func(b objstore.Bucket) error { return b.Put(ctx, key, body) })
+func (h *Home) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
+	return h.write(ctx, func(b objstore.Bucket) error { return b.Put(ctx, key, body, opts...) })
 }
 
 // Create implements objstore.Bucket.
@@ -265,13 +265,13 @@ func (h *Home) Create(ctx context.Context, key string, body []byte) error {
 }
 
 // Delete implements objstore.Bucket.
-func (h *Home) Delete(ctx context.Context, key string) error {
+func (h *Home) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
 	if h.isWatched() {
 		if err := h.prepareRemoval(ctx); err != nil {
 			return err
 		}
 	}
-	return h.write(ctx, func(b objstore.Bucket) error { return b.Delete(ctx, key) })
+	return h.write(ctx, func(b objstore.Bucket) error { return b.Delete(ctx, key, opts...) })
 }
 
 // Get implements objstore.Bucket.

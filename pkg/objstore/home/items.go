@@ -89,10 +89,7 @@ func (o Objects) Write(ctx context.Context, b objstore.Bucket, put map[string]It
 	for _, key := range remove {
 		writes.Go(func() error { return b.Delete(ctx, key) })
 	}
-	if err := writes.Wait(); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, b)
+	return writes.Wait()
 }
 
 // Add implements Items.

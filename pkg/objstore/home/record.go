@@ -88,7 +88,7 @@ func (h *Home) createRecord(ctx context.Context, b objstore.Bucket, r record) (r
 		return r, err
 	}
 	if b.Create(ctx, h.recordKey(), body) == nil {
-		return r, objstore.Sync(ctx, b)
+		return r, nil
 	}
 	if first, err := h.readRecord(ctx, b); err != nil || first.State != "" {
 		return first, err
@@ -124,7 +124,7 @@ func writeJSON(ctx context.Context, b objstore.Bucket, key string, value any) er
 	if err != nil {
 		return fmt.Errorf("cannot write to %s: %w", b.Name(), err)
 	}
-	return objstore.Sync(ctx, b)
+	return nil
 }
 
 func hash(body []byte) string { return strconv.FormatUint(xxhash.Sum64(body), 16) }

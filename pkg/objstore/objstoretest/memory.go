@@ -31,7 +31,7 @@ func NewMemory() *Memory { return &Memory{objects: map[string]memoryObject{}} }
 func (m *Memory) Name() string { return "memory" }
 
 // Put implements objstore.Bucket.
-func (m *Memory) Put(ctx context.Context, key string, body []byte) error {
+func (m *Memory) Put(ctx context.Context, key string, body []byte, _ ...objstore.WriteOption) error {
 	return m.change(ctx, key, func() error {
 		m.objects[key] = memoryObject{bytes.Clone(body), time.Now()}
 		return nil
@@ -50,7 +50,7 @@ func (m *Memory) Create(ctx context.Context, key string, body []byte) error {
 }
 
 // Delete implements objstore.Bucket.
-func (m *Memory) Delete(ctx context.Context, key string) error {
+func (m *Memory) Delete(ctx context.Context, key string, _ ...objstore.WriteOption) error {
 	return m.change(ctx, key, func() error {
 		delete(m.objects, key)
 		return nil

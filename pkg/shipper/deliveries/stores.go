@@ -217,9 +217,6 @@ func (s Stores) Settle(ctx context.Context, d *Delivery, outcome Outcome) error 
 		if err := writeReceipt(ctx, b, Receipt{ID: d.ID, Number: d.Number, Outcome: outcome}); err != nil {
 			return err
 		}
-		if err := objstore.Sync(ctx, b); err != nil {
-			return fmt.Errorf("cannot sync %s: %w", b.Name(), err)
-		}
 	}
 	return nil
 }

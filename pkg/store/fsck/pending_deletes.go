@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 )
 
 // missed returns the delete requests that were processed after a chunk was written and that overlap it.
@@ -117,7 +118,7 @@ func (c *Copy) rewrite(ctx context.Context, name schema.ChunkName, opened *chunk
 		return rest, as, object, true, err
 	}
 	o := c.From.StoreOf(as)
-	if err := o.Bucket.Put(ctx, o.ChunkKey(as), object); err != nil {
+	if err := o.Bucket.Put(ctx, o.ChunkKey(as), object, objstore.Batched); err != nil {
 		return nil, as, nil, true, fmt.Errorf("cannot store a chunk that was rewritten for a delete request: %w", err)
 	}
 	return rest, as, object, true, nil

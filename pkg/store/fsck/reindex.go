@@ -2,12 +2,14 @@ package fsck
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"sync"
 
 	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
 )
 
 // Index writes the index rows of chunks. Put may be called for a chunk more than once.
@@ -67,12 +69,22 @@ func (c *Copy) Run(ctx context.Context, chunks []schema.ChunkName) (*Indexed, er
 			return r.out, err
 		}
 		if c.Write && len(r.entries) > 0 {
-			if err := c.Index.Put(ctx, r.entries); err != nil {
+			if err := c.index(ctx, r.entries); err != nil {
 				return r.out, fmt.Errorf("cannot index chunks (%d in the batch): %w", len(r.entries), err)
 			}
 		}
 	}
 	return r.out, r.faults.Err()
+}
+
+// index makes the chunks that were written durable, and then indexes them.
+func (c *Copy) index(ctx context.Context, entries []schema.IndexEntry) error {
+	for _, objects := range cmp.Or(c.To, c.From).Chunks {
+		if err := objstore.Sync(ctx, objects.Bucket); err != nil {
+			return err
+		}
+	}
+	return c.Index.Put(ctx, entries)
 }
 
 // Upload is Run with an index of its own, whose tables it uploads to a bucket. Before the upload it calls check, which
@@ -143,7 +155,7 @@ func (r *copying) copyChunk(ctx context.Context, name schema.ChunkName) error {
 	if isCopied {
 		copied := r.To.NameOf(name.ChunkRef)
 		o := r.To.StoreOf(copied)
-		if err := o.Bucket.Put(ctx, o.ChunkKey(copied), fetched.Body); err != nil {
+		if err := o.Bucket.Put(ctx, o.ChunkKey(copied), fetched.Body, objstore.Batched); err != nil {
 			return fmt.Errorf("cannot copy chunk %s: %w", name.Key(), err)
 		}
 	}

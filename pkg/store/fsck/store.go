@@ -94,7 +94,7 @@ func FindRecord[T any](ctx context.Context, b *Bucket, key string) (*T, error) {
 	return nil, nil
 }
 
-// WriteRecord stores a value as JSON. It does not sync the bucket.
+// WriteRecord stores a value as JSON.
 func WriteRecord(ctx context.Context, b objstore.Bucket, key string, value any) error {
 	body, err := json.Marshal(value)
 	if err != nil {

@@ -117,9 +117,6 @@ func (s *Store) MergeCopies(
 		}
 		written = append(written, b)
 	}
-	if err := objstore.Sync(ctx, in); err != nil {
-		return nil, err
-	}
 	defer s.ListAgainOf(g.table, g.tenant)
 	for i := range sources {
 		if err := in.Delete(ctx, sources[i].Key()); err != nil {
@@ -152,5 +149,5 @@ func (s *Store) DropCopies(
 	if damage == nil {
 		_, _ = s.putCopies(ctx, b.group(in), &w, 1) // Without it, the bundler copies the remaining chunks again.
 	}
-	return objstore.Sync(ctx, in)
+	return nil
 }

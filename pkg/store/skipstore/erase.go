@@ -33,8 +33,6 @@ type Erasure struct {
 	// Clean has the keys of the objects that need no examination. Erase adds the objects in which it finds nothing,
 	// and drops the keys that it does not list.
 	Clean map[string]bool
-	// Changed is set by Erase if it replaces or removes an object.
-	Changed bool
 }
 
 // Erase removes skip indexes and copies from all bundles and shared objects, also if they are disabled. It writes the
@@ -167,7 +165,6 @@ func (s *Store) eraseFrom(ctx context.Context, in objstore.Bucket, objects []Lis
 			continue
 		}
 
-		e.Changed = true
 		group.Go(func() error {
 			if known && object.HasCopies() {
 				stays := func(_ int, ref model.ChunkRef) bool { return !gone[ref] }

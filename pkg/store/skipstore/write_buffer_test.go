@@ -103,11 +103,11 @@ type failing struct {
 	ill bool
 }
 
-func (f *failing) Put(ctx context.Context, key string, data []byte) error {
+func (f *failing) Put(ctx context.Context, key string, data []byte, opts ...objstore.WriteOption) error {
 	if f.ill {
 		return errors.New("no")
 	}
-	return f.Bucket.Put(ctx, key, data)
+	return f.Bucket.Put(ctx, key, data, opts...)
 }
 
 // TestFreshPacksAreTriedAgain checks that skip indexes that the bucket rejects are kept for the next attempt.

@@ -137,18 +137,18 @@ func (w *watched) Stat(ctx context.Context, key string) (objstore.ObjectInfo, er
 	return w.Bucket.Stat(ctx, key)
 }
 
-func (w *watched) Put(ctx context.Context, key string, body []byte) error {
+func (w *watched) Put(ctx context.Context, key string, body []byte, opts ...objstore.WriteOption) error {
 	if err := w.ask("put", key); err != nil {
 		return err
 	}
-	return w.Bucket.Put(ctx, key, body)
+	return w.Bucket.Put(ctx, key, body, opts...)
 }
 
-func (w *watched) Delete(ctx context.Context, key string) error {
+func (w *watched) Delete(ctx context.Context, key string, opts ...objstore.WriteOption) error {
 	if err := w.ask("delete", key); err != nil {
 		return err
 	}
-	return w.Bucket.Delete(ctx, key)
+	return w.Bucket.Delete(ctx, key, opts...)
 }
 
 func (r *rig) io() *cli.IO {

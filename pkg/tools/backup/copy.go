@@ -10,6 +10,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/snapshot"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
 )
 
@@ -160,7 +161,8 @@ func (c *copier) copyChunk(ctx context.Context, wanted wantedChunk) error {
 		needsCopy = !e.has(stored) && original.Chunk != nil // Queries read the intact blocks of a damaged chunk.
 	}
 	if needsCopy {
-		if err := c.To.bucket.Put(ctx, c.To.keyOf(snapshot.Chunk{ChunkRef: name.ChunkRef}), original.Body); err != nil {
+		key := c.To.keyOf(snapshot.Chunk{ChunkRef: name.ChunkRef})
+		if err := c.To.bucket.Put(ctx, key, original.Body, objstore.Batched); err != nil {
 			return classified{fmt.Errorf("cannot copy a chunk to %s: %w", c.To.Name(), err), errNotWritten}
 		}
 		e.Size, e.flags = int64(len(original.Body)), e.flags|stored

@@ -89,10 +89,7 @@ func (r *run) claim(ctx context.Context, me *owner) error {
 		return nil
 	}
 	there.Store = me.Store
-	if err := fsck.WriteRecord(ctx, r.To.bucket, ownerKey, there); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, r.To.bucket)
+	return fsck.WriteRecord(ctx, r.To.bucket, ownerKey, there)
 }
 
 // isOfSystem reports whether a key belongs to what a NAS or an operating system keeps at the top of a share, such as

@@ -101,26 +101,21 @@ func (r *run) prune(ctx context.Context, newest int, lost []snapshot.LostDay) er
 		r.result.RemovedSnapshots = append(r.result.RemovedSnapshots, name)
 	}
 	isUnneeded := func(e *entry) bool { return e.has(stored) && !e.has(needed) && !e.isInSnapshot() }
-	isSynced := false
 	for _, day := range r.chunks.sortedDays() {
 		unneeded := r.chunks.where(day, isUnneeded)
-		// A crash of the machine must not bring back a snapshot without its chunks.
-		if len(unneeded) > 0 && !isSynced {
-			if err := objstore.Sync(ctx, r.To.bucket); err != nil {
-				return err
-			}
-			isSynced = true
-		}
 		err := fsck.InParallel(ctx, r.Parallel, unneeded, func(ctx context.Context, e *entry) error {
 			e.flags &^= stored | sound // A request that fails may still remove the object.
-			return r.remove(ctx, r.To.keyOf(e.Chunk))
+			return r.remove(ctx, r.To.keyOf(e.Chunk), objstore.Batched)
 		})
 		if err != nil {
 			return err
 		}
 		r.result.RemovedChunks += len(unneeded)
 	}
-	return nil
+	if r.result.RemovedChunks == 0 {
+		return nil
+	}
+	return objstore.Sync(ctx, r.To.bucket)
 }
 
 // isBeingRead reports whether a restore or a verification holds a lease.
@@ -151,7 +146,7 @@ func (r *run) removeTemporaryFiles() error {
 }
 
 // remove deletes an object, unless another run may have begun. The timeout ends its retries before the lease expires.
-func (r *run) remove(ctx context.Context, key string) error {
+func (r *run) remove(ctx context.Context, key string, opts ...objstore.WriteOption) error {
 	ctx, cancel := context.WithTimeout(ctx, leaseTTL/4)
 	defer cancel()
 	if r.lease != nil {
@@ -159,5 +154,5 @@ func (r *run) remove(ctx context.Context, key string) error {
 			return err
 		}
 	}
-	return r.To.bucket.Delete(ctx, key)
+	return r.To.bucket.Delete(ctx, key, opts...)
 }

@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -198,10 +197,7 @@ func (r *restoreRun) isNew(name schema.ChunkName) bool { return r.present.find(n
 
 func (r *restoreRun) writeRecord(ctx context.Context, record snapshot.Restore, hasEnded bool) error {
 	record.Ended = &hasEnded
-	if err := fsck.WriteRecord(ctx, r.To.NewestIndex(), snapshot.RestoreKey, record); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, r.To.NewestIndex())
+	return fsck.WriteRecord(ctx, r.To.NewestIndex(), snapshot.RestoreKey, record)
 }
 
 // write checks and copies the chunks, and then writes the state, the index and the receipts.
@@ -216,7 +212,7 @@ func (r *restoreRun) write(ctx context.Context) error {
 		Parallel: r.Parallel,
 		Progress: progress,
 	}
-	_, err := copier.Upload(ctx, r.chunks, r.To.Bucket, fsck.RestoredFiles, func(indexed *fsck.Indexed) (err error) {
+	_, err := copier.Upload(ctx, r.chunks, r.To.Bucket, fsck.RestoredFiles, func(indexed *fsck.Indexed) error {
 		r.result.Copied = indexed.Copied
 		r.chunks, r.present = nil, nil // The upload of the index needs their memory.
 		var damaged []string
@@ -225,12 +221,6 @@ func (r *restoreRun) write(ctx context.Context) error {
 			damaged = append(damaged, skipped.Key)
 		}
 		_ = r.From.noteDamage(ctx, damaged) // A reader may lack the right to write.
-		for _, objects := range r.To.Chunks {
-			err = errors.Join(err, objstore.Sync(ctx, objects.Bucket))
-		}
-		if err != nil {
-			return err
-		}
 		return r.writeState(ctx)
 	})
 	// A receipt says that the storage has all lines of an upload.

@@ -295,5 +295,5 @@ func (r *run) commit(ctx context.Context, name string) error {
 	if err := r.lease.check(); err != nil {
 		return errors.Join(err, r.To.bucket.Delete(ctx, snapshotKey(name)))
 	}
-	return objstore.Sync(ctx, r.To.bucket)
+	return nil
 }

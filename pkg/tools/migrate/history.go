@@ -9,7 +9,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"logstore/pkg/format/snapshot"
-	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
 )
 
@@ -181,8 +180,5 @@ func (r *run) writeHistory(ctx context.Context) error {
 		return nil
 	}
 	updated := record{Version: snapshot.Version, Sources: append(slices.DeleteFunc(h.Sources, h.now.is), h.now)}
-	if err := fsck.WriteRecord(ctx, r.To.NewestIndex(), recordKey, updated); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, r.To.NewestIndex())
+	return fsck.WriteRecord(ctx, r.To.NewestIndex(), recordKey, updated)
 }
