@@ -64,6 +64,8 @@ type Deps struct {
 	// Ingester is the local one, ID its name in metrics.
 	Ingester Ingester
 	ID       string
+	// SyncIngester waits for the syncs that Ingester has delayed; nil: it delays none.
+	SyncIngester func() error
 	// Ring and Peers are set in a cluster; nil: the local ingester gets everything.
 	Ring  Ring
 	Peers Peers
@@ -114,7 +116,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 	r := &replicatedIngester{
 		factor: cfg.ReplicationFactor, timeout: cfg.RemoteTimeout, ring: deps.Ring, peers: deps.Peers, transfer: deps.Transfer, local: deps.Ingester,
 		metrics: d.metrics, log: deps.Log, writes: newReplicatedWrites(),
-		ledger: deps.Ledger, zoneAware: deps.ZoneAware,
+		ledger: deps.Ledger, zoneAware: deps.ZoneAware, syncLocal: deps.SyncIngester,
 	}
 	d.replicas, d.isolated = r, deps.Isolated
 	d.split = &streamSharder{ring: deps.Ring, members: deps.Members, factor: cfg.ReplicationFactor, from: cfg.SplitFrom, splits: d.metrics.splits, log: deps.Log}

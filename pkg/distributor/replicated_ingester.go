@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,8 +49,10 @@ type replicatedIngester struct {
 	// transfer calls the same members, which then apply no limits; nil if there are none.
 	transfer Peers
 	local    Ingester
-	metrics  *metrics
-	log      *slog.Logger
+	// syncLocal is Deps.SyncIngester.
+	syncLocal func() error
+	metrics   *metrics
+	log       *slog.Logger
 	// writes is a pool of replicatedWrite.
 	writes *sync.Pool
 	// hints is nil if hinted handoff is disabled.
@@ -103,6 +106,12 @@ func (w *replicatedWrite) outcome() error {
 			return writeapi.ErrNoMember
 		}
 		return fmt.Errorf("cannot store %d of %d streams: %w", missing, len(w.state), w.failure)
+	}
+	// The ingester delays its sync while the ring lists a peer, which may not have stored the push after all.
+	if w.r.syncLocal != nil && slices.ContainsFunc(w.state, streamWrite.isOnlyLocal) {
+		if err := w.r.syncLocal(); err != nil {
+			return fmt.Errorf("%w: %w", writeapi.ErrUnavailable, err)
+		}
 	}
 	for i := 0; w.r.stored != nil && i < len(w.state); i++ {
 		w.r.stored(w.state[i].holders...)

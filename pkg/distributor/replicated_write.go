@@ -130,6 +130,9 @@ type streamWrite struct {
 	done                        bool
 }
 
+// isOnlyLocal reports whether this member has stored the stream, and no other.
+func (s streamWrite) isOnlyLocal() bool { return s.stored == 1 && s.holders[0].Self }
+
 // batch has the streams that are sent to one member.
 type batch struct {
 	member  *ring.Member

@@ -58,6 +58,14 @@ func (i *Ingester) Push(ctx context.Context, tenant string, streams []writeapi.S
 	return err
 }
 
+// SyncLog returns when all pushes that have returned are on the disk, also those whose sync was delayed.
+func (i *Ingester) SyncLog() error {
+	if !i.logs.enabled() {
+		return nil
+	}
+	return i.logs.data.Sync()
+}
+
 // TransferIn stores entries that another member transfers. It is Push without the tenant's limits and without
 // observers, since these are not new lines.
 func (i *Ingester) TransferIn(ctx context.Context, tenant string, streams []writeapi.Stream) error {
