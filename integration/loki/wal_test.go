@@ -2,8 +2,6 @@ package loki
 
 import (
 	"fmt"
-	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -161,16 +159,7 @@ func TestDeletedAndExpiredLinesOfLokisWALStayAway(t *testing.T) {
 		"-runtime-config.file="+overrides, "-compactor.retention-enabled=true",
 		"-compactor.delete-request-cancel-period=1ms", "-compactor.compaction-interval=1s")
 	p.Start()
-	request := url.Values{
-		"query": {`{app="a0"} != "line 1"`},
-		"start": {fmt.Sprint(walWritten.Add(-time.Hour).Unix())},
-		"end":   {fmt.Sprint(walWritten.Add(time.Hour).Unix())},
-	}
-	require.Equal(t, http.StatusNoContent, harness.Post(t, p, "/loki/api/v1/delete?"+request.Encode()))
-	harness.Eventually(t, time.Minute, "the request is processed", func() bool {
-		_, list, _ := p.Get("/loki/api/v1/delete")
-		return strings.Contains(list, "processed")
-	})
+	harness.Eventually(t, time.Minute, "the request is processed", deleteOldLines(t, p, `{app="a0"} != "line 1"`))
 	require.NoError(t, p.Stop())
 
 	// The flushed lines of a1 stay during the grace period of a new retention.

@@ -55,7 +55,6 @@ import (
 	"logstore/pkg/savedqueries"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
-	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/inventory"
 	"logstore/pkg/syslog"
 	"logstore/pkg/wal"
@@ -126,8 +125,8 @@ type App struct {
 	mayMissDeletes atomic.Bool
 	// deletesNote is nil without a write-ahead log.
 	deletesNote *deletesNote
-	// damagedLokiWALs are the logs of Loki that the start could not replay completely.
-	damagedLokiWALs atomic.Pointer[[]*fsck.LokiWAL]
+	// unreadLokiWALs are the logs of Loki that are damaged, or not yet replayed.
+	unreadLokiWALs atomic.Pointer[[]unreadLokiWAL]
 	// tasks run in the background for requests that do not wait for them.
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
@@ -263,11 +262,12 @@ func (a *App) newDistributor() error {
 	}
 	if a.set.Clustered {
 		deps.Ring, deps.Peers, deps.Transfer = a.ring, a.peers, rpc.Transfers{Pool: a.peers}
+		deps.SyncIngester = a.ingester.SyncLog
 		deps.Isolated, deps.Watermarks = a.members.Isolated, a.ledger.Watermarks
 		deps.Ledger, deps.ZoneAware, deps.FreeBytes = a.ledger, a.set.Ring.ZoneAware, a.freeForHints
 	}
 	if a.distributor, err = distributor.New(a.set.Distributor, deps); err == nil {
-		a.watermarks.Track(a.rpcServer, a.ingester, a.shipper, a.distributor)
+		a.watermarks.Track(a.rpcServer, memoryAndLokiWALs{a.ingester, a}, a.shipper, a.distributor)
 	}
 	return err
 }

@@ -1,21 +1,19 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"sync"
+	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"logstore/internal/failpoint"
-	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/schema"
+	"logstore/internal/backoff"
+	"logstore/internal/redact"
+	"logstore/pkg/ingester"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/retention"
 	"logstore/pkg/store/fsck"
 )
 
@@ -23,92 +21,91 @@ import (
 // bucket, before it is ready. They do not pass the ingester, which would apply limits and remove the label of a shard.
 // A replay that was interrupted is repeated, and writes the same chunks. Queries drop the duplicates of lines that Loki
 // had flushed.
+//
+// An old log must not keep new lines out. So after lokiWALWait the member becomes ready, and the replay goes on beside
+// it. Until the replay has succeeded, queries of the log's times warn, and no delete request finishes.
 
-var pointLokiChunk = failpoint.New("app/loki-chunk", "a chunk of Loki's WAL is uploaded, but not yet indexed")
+const (
+	// lokiWALWait is how long a start waits for the replay.
+	lokiWALWait = 30 * time.Second
+	// maxReplayPause bounds the pause before another attempt, which reads the whole log again.
+	maxReplayPause = 10 * time.Minute
+)
+
+var errReplayRuns = errors.New("the replay is running")
+
+// unreadLokiWAL is a log of Loki with lines that queries may miss.
+type unreadLokiWAL struct {
+	*fsck.LokiWAL
+	// pending says why the log is not yet replayed. It is nil if only its damage is left.
+	pending error
+}
+
+// isPresent reports whether the operator has not moved the log away.
+func (w unreadLokiWAL) isPresent() bool {
+	_, err := os.Lstat(w.Newest)
+	return !errors.Is(err, os.ErrNotExist)
+}
 
 // runIngester replays the logs that Loki has left, and runs the ingester.
 func (a *App) runIngester(ctx context.Context) error {
-	var damaged []*fsck.LokiWAL
-	for _, wal := range fsck.FindLokiWALs(a.cfg.Ingester.WAL.Dir, a.cfg.LokiDefaultWALDir()) {
-		replay := func(ctx context.Context) error { return a.replayLokiWAL(ctx, wal) }
-		if !wal.IsNoted() && a.retryAtStart(ctx, "cannot replay the WAL of Loki", replay) != nil {
-			break
-		}
-		if wal.Damage != nil {
-			a.logger.Warn("lines of Loki may be missing", "err", wal.Damage, "dir", wal.Dir)
-			damaged = append(damaged, wal)
-		}
+	var logs []unreadLokiWAL
+	for _, wal := range fsck.FindLokiWALs(a.cfg.LokiDirectories()) {
+		logs = append(logs, unreadLokiWAL{wal, errReplayRuns})
 	}
-	a.damagedLokiWALs.Store(&damaged)
+	a.unreadLokiWALs.Store(&logs)
 	a.ingester.OnLookup(a.warnOfLokiWALs)
-	return a.ingester.Run(ctx)
+
+	replaying, stop := context.WithCancel(ctx)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		a.replayLokiWALs(replaying, logs)
+	}()
+	select {
+	case <-ended:
+	case <-time.After(lokiWALWait):
+		a.logger.Warn("starting without the lines that Loki has left, queries of their times warn",
+			"err", a.lokiWALsReplayed())
+	}
+	err := a.ingester.Run(ctx)
+	stop()
+	<-ended
+	return err
 }
 
-// replayLokiWAL stores the lines of a log that the bucket may lack. Damage to the log is no error.
-func (a *App) replayLokiWAL(ctx context.Context, wal *fsck.LokiWAL) error {
-	if err := a.requests.Refresh(ctx); err != nil && a.deletes != nil {
-		return err
-	}
-	index, _ := a.buckets.Index() // New has opened both.
-	chunks, _ := a.buckets.Chunks()
-	bucket := fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.Ingester.WALDir}
-	if wal.Check(ctx, bucket) == nil {
-		a.logger.Info("Loki has flushed all its lines, so you can remove its WAL files (0* and checkpoint.*)",
-			"dir", wal.Dir)
-	} else {
-		a.logger.Info("replaying the WAL of Loki", "dir", wal.Dir)
-		if err := a.storeLokiLines(ctx, wal); err != nil {
-			return err
+// replayLokiWALs tries the logs until all are replayed or moved away, or until ctx ends.
+func (a *App) replayLokiWALs(ctx context.Context, logs []unreadLokiWAL) {
+	for pause := (backoff.Backoff{Min: time.Second, Max: maxReplayPause}); ; {
+		var left []unreadLokiWAL
+		for i, w := range logs {
+			isPresent := w.isPresent()
+			if isPresent && w.pending != nil {
+				if w.pending = a.replayLokiWAL(ctx, w.LokiWAL); ctx.Err() != nil {
+					return
+				}
+				if w.pending != nil {
+					a.logger.Warn("cannot replay the WAL of Loki, retrying", "err", w.pending, "dir", w.Dir)
+				} else if w.Damage != nil {
+					a.logger.Warn("lines of Loki may be missing", "err", w.Damage, "dir", w.Dir)
+				}
+			}
+			if isPresent && (w.pending != nil || w.Damage != nil) {
+				left = append(left, w)
+			}
+			a.unreadLokiWALs.Store(new(slices.Concat(left, logs[i+1:])))
 		}
-		a.logger.Info("the WAL of Loki is replayed", "dir", wal.Dir)
-	}
-	if err := wal.Note(); err != nil {
-		a.logger.Warn("cannot record that the WAL of Loki was read, so the next start reads it again", "err", err)
-	}
-	return nil
-}
-
-// storeLokiLines stores and indexes the lines of a log, except for those that are deleted or have expired.
-func (a *App) storeLokiLines(ctx context.Context, wal *fsck.LokiWAL) error {
-	deleted, now := a.requests.ProcessedAfter(time.Time{}), time.Now()
-	schedule := retention.Schedule{Current: []retention.Policy{a.set.Compactor.Policy(a.limits)}}
-	expiry := schedule.Decide(now, retention.NewUsage(a.periods, now))
-
-	var mu sync.Mutex
-	var entries []schema.IndexEntry
-	uploads, uploading := errgroup.WithContext(ctx)
-	uploads.SetLimit(a.set.Ingester.ConcurrentFlushes)
-	err := wal.Replay(uploading, func(c *chunk.Chunk) {
-		name := schema.ChunkName{ChunkRef: model.ChunkRef{From: c.From, Through: c.Through}}
-		if uploading.Err() != nil || expiry.Tenant(c.Tenant).Stream(c.Labels).Expires(name) {
+		if logs = left; a.lokiWALsReplayed() == nil || pause.Wait(ctx) != nil {
 			return
 		}
-		uploads.Go(func() error {
-			rest, err := deleted.Apply(c)
-			if err != nil {
-				return err
-			}
-			stored, err := a.putChunk(uploading, rest)
-			mu.Lock()
-			defer mu.Unlock()
-			entries = append(entries, stored...)
-			return errors.Join(err, pointLokiChunk.Hit())
-		})
-	})
-	if err := errors.Join(uploads.Wait(), err); err != nil {
-		return err
 	}
-	if err := a.store.PutIndex(ctx, entries); err != nil {
-		return err
-	}
-	return a.shipper.Flush(ctx)
 }
 
-// lokiLosses returns the logs of Loki that could not be read, and that the operator has not moved away.
-func (a *App) lokiLosses() (present []*fsck.LokiWAL) {
-	if damaged := a.damagedLokiWALs.Load(); damaged != nil {
-		for _, wal := range *damaged {
-			if _, err := os.Lstat(wal.Newest); !errors.Is(err, os.ErrNotExist) {
+// lokiLosses returns the logs of Loki that are damaged or not yet replayed, and that the operator has not moved away.
+func (a *App) lokiLosses() (present []unreadLokiWAL) {
+	if unread := a.unreadLokiWALs.Load(); unread != nil {
+		for _, wal := range *unread {
+			if wal.isPresent() {
 				present = append(present, wal)
 			}
 		}
@@ -116,14 +113,42 @@ func (a *App) lokiLosses() (present []*fsck.LokiWAL) {
 	return present
 }
 
+// lokiWALsReplayed returns an error with the cause while a log of Loki waits for its replay.
+func (a *App) lokiWALsReplayed() error {
+	for _, wal := range a.lokiLosses() {
+		if wal.pending != nil {
+			return fmt.Errorf("%w: the %s of Loki is not yet replayed: %s",
+				ingester.ErrNotReady, wal.Noun(), redact.Places(wal.pending.Error()))
+		}
+	}
+	return nil
+}
+
+// memoryAndLokiWALs is the watermark.Memory of a member. It fails a barrier while a log of Loki waits for its replay,
+// which would bring back the lines of a delete request that is processed at the same time.
+type memoryAndLokiWALs struct {
+	*ingester.Ingester
+	app *App
+}
+
+// Replayed implements watermark.Memory.
+func (m memoryAndLokiWALs) Replayed() error {
+	return cmp.Or(m.Ingester.Replayed(), m.app.lokiWALsReplayed())
+}
+
 // warnOfLokiWALs adds a warning to a lookup whose times a log of Loki may have, if that log could not be read.
 func (a *App) warnOfLokiWALs(ctx context.Context, sel logql.Selection) {
 	for _, wal := range a.lokiLosses() {
-		if sel.Interval.Start <= wal.LastWrite.UnixNano() {
-			logql.FetchStatsOf(ctx).Lose(fmt.Sprintf("member %s cannot read all of the write-ahead log that Loki "+
-				"wrote until %s; to accept the loss, move that log away from the directory that the member's log names",
-				a.ring.Self().ID, wal.LastWrite.UTC().Format(time.RFC3339)))
+		if sel.Interval.Start > wal.LastWrite.UnixNano() {
+			continue
 		}
+		problem := "cannot read all of"
+		if wal.pending != nil {
+			problem = "has not yet replayed"
+		}
+		logql.FetchStatsOf(ctx).Lose(fmt.Sprintf("member %s %s the %s that Loki wrote until %s; to accept the loss, "+
+			"move it away from the directory that the member's log names",
+			a.ring.Self().ID, problem, wal.Noun(), wal.LastWrite.UTC().Format(time.RFC3339)))
 	}
 }
 

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -48,7 +49,10 @@ func (a *App) sourcesReady() error {
 	if !a.writes() {
 		return a.ring.Ready()
 	}
-	return a.ingester.Ready()
+	if err := a.ingester.Ready(); err != nil {
+		return cmp.Or(a.lokiWALsReplayed(), err)
+	}
+	return nil
 }
 
 // observe calls fn for each push that this member stores, until cancel is called.

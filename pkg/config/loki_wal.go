@@ -10,6 +10,11 @@ import (
 // imageWALDir is Loki's default for its write-ahead log in its image, whose working directory is the root.
 const imageWALDir = "/wal"
 
+// LokiDirectories returns where Loki may have left lines that the bucket lacks: the arguments of fsck.FindLokiWALs.
+func (c *Config) LokiDirectories() (wal, defaultWAL, tsdbActive string) {
+	return c.Ingester.WAL.Dir, c.LokiDefaultWALDir(), c.Storage.TSDBShipper.ActiveIndexDirectory
+}
+
 // LokiDefaultWALDir returns where Loki has its write-ahead log if the configuration file names no directory for it.
 // Otherwise, and without a file, it returns an empty string.
 func (c *Config) LokiDefaultWALDir() string {

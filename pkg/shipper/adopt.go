@@ -45,7 +45,8 @@ func (l *localFiles) adoptTables(dir string) error {
 	return nil
 }
 
-// lokiDirectories are left by Loki in its tsdb_shipper.active_index_directory. It uploads their contents at shutdown.
+// lokiDirectories are left by Loki in its tsdb_shipper.active_index_directory. It uploads their contents at shutdown,
+// and package fsck finds the files that it has not uploaded.
 var lokiDirectories = []string{"wal", "scratch", "multitenant", "per_tenant"}
 
 // adoptTable adopts the files in a table's directory. Directories that are not a table of any period are ignored.

@@ -62,8 +62,8 @@ func (r *Replay) readRecord(record []byte) error {
 	switch kind := d.Byte(); kind {
 	case recordLabels:
 		r.readLabels(&d)
-	case recordPlain, recordEntries:
-		eachEntry(&d, kind == recordPlain, r.add)
+	case recordPlain, recordCounted, recordEntries:
+		eachEntry(&d, kind, r.add)
 	case recordCheckpoint:
 		r.readCheckpoint(&d)
 	default:

@@ -100,6 +100,19 @@ func TestReplayKeepsLabelsThatFollowTheirEntries(t *testing.T) {
 	require.Equal(t, []string{`t {__stream_shard__="2"} 1 a`, `t {__stream_shard__="2"} 18000000000000 b`}, lines)
 }
 
+func TestRecordOfLoki28(t *testing.T) {
+	record := entryRecord(5, "one")
+	record = append([]byte{recordCounted}, record[1:len(record)-1]...) // It lacks the number of pairs.
+	segment := segmentOf(labelsRecord("t", "app", "a"), record)
+	lines, errs := replayed(t, segment)
+	require.Equal(t, []error{nil, nil}, errs)
+	require.Equal(t, []string{`t {app="a"} 5 one`}, lines)
+
+	var log Log
+	require.NoError(t, log.ReadSegment(bytes.NewReader(segment)))
+	require.EqualValues(t, 5, log.Streams[StreamID{"t", 7}].Newest)
+}
+
 func TestReplayRefusesAnInvalidTenant(t *testing.T) {
 	_, errs := replayed(t, segmentOf(labelsRecord("../t", "a", "b")))
 	require.ErrorIs(t, errs[0], ErrUnreadable)

@@ -17,6 +17,7 @@ const (
 	recordLabels     = 1
 	recordPlain      = 2
 	recordCheckpoint = 3
+	recordCounted    = 4
 	recordEntries    = 5
 )
 
@@ -50,8 +51,8 @@ func (l *Log) readRecord(record []byte) error {
 	d := decbuf.Buf{B: record}
 	switch kind := d.Byte(); kind {
 	case recordLabels:
-	case recordPlain, recordEntries:
-		eachEntry(&d, kind == recordPlain, func(id StreamID, e entry) error {
+	case recordPlain, recordCounted, recordEntries:
+		eachEntry(&d, kind, func(id StreamID, e entry) error {
 			l.add(id, e.timestamp, e.timestamp, e.line)
 			return nil
 		})
@@ -83,19 +84,19 @@ type entry struct {
 	metadata  []model.Pair
 }
 
-// eachEntry reads a record of pushed entries. A plain record has neither counters nor metadata.
-func eachEntry(d *decbuf.Buf, plain bool, fn func(StreamID, entry) error) {
+// eachEntry reads a record of pushed entries. A plain record has no counters, and only the newest kind has metadata.
+func eachEntry(d *decbuf.Buf, kind byte, fn func(StreamID, entry) error) {
 	tenant := d.Text()
 	base := int64(d.Be64())
 	var pairs []model.Pair
 	for len(d.B) > 0 && !d.Failed() {
 		id := StreamID{Tenant: tenant, Fingerprint: d.Be64()}
-		if !plain {
+		if kind != recordPlain {
 			d.Be64() // the counter of entries
 		}
 		for range d.Count(2) {
 			timestamp, line := base+d.Varint(), d.Section()
-			if pairs = pairs[:0]; !plain {
+			if pairs = pairs[:0]; kind == recordEntries {
 				for range d.Count(2) {
 					pairs = append(pairs, model.Pair{Name: d.Text(), Value: d.Text()})
 				}

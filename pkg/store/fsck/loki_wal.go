@@ -21,6 +21,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/lokiwal"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 )
 
 const (
@@ -29,6 +30,9 @@ const (
 	flushedNote = "loki-wal-flushed"
 	// damageMark follows the segments in the note of a damaged log, and precedes the error.
 	damageMark = "damaged: "
+	// readerMark ends the note of a damaged log. A note without it is by a release that knew fewer types of records, so
+	// the log is read again.
+	readerMark = "\nreader 2"
 	// comparedStreams is the number of streams whose last line is looked up in their chunks.
 	comparedStreams = 32
 )
@@ -40,6 +44,9 @@ var nanoseconds = regexp.MustCompile(`(?m)\d{9}$`)
 // the bucket tells whether lines are missing.
 type LokiWAL struct {
 	Dir string
+	// IsIndex is set for the tsdb files that Loki has built for an upload. They are to its index what the log is to its
+	// chunks, and are found, checked and noted in the same way (loki_index.go).
+	IsIndex bool
 	// Newest is the file that was written last, at LastWrite.
 	Newest    string
 	LastWrite time.Time
@@ -53,19 +60,25 @@ type LokiWAL struct {
 	isNoted  bool
 }
 
-// FindLokiWALs returns the logs of Loki in the directory of our own log and in another one, which may be empty. It
-// leaves out a log that is noted as read without damage. All notes are in our own directory.
-func FindLokiWALs(own, other string) (found []*LokiWAL) {
+// FindLokiWALs returns the logs of Loki in the directory of our own log and in another one, and its files in the
+// active directory of tsdb. The last two may be empty. It leaves out a log that is noted as read without damage. All
+// notes are in our own directory.
+func FindLokiWALs(own, other, tsdbActive string) (found []*LokiWAL) {
 	logs := []*LokiWAL{{Dir: own, note: filepath.Join(own, flushedNote)}}
 	if other != "" && other != own {
 		logs = append(logs, &LokiWAL{Dir: other, note: filepath.Join(own, flushedNote+"-default")})
+	}
+	if tsdbActive != "" {
+		dir := filepath.Join(tsdbActive, "multitenant")
+		logs = append(logs, &LokiWAL{Dir: dir, IsIndex: true, note: filepath.Join(own, flushedNote+"-tsdb")})
 	}
 	for _, w := range logs {
 		w.list()
 		noted, _ := os.ReadFile(w.note) // Without a note, the log is checked.
 		listing, damage, isDamaged := strings.Cut(string(noted), damageMark)
+		damage, isFinal := strings.CutSuffix(damage, readerMark)
 		isSame := nanoseconds.ReplaceAllString(listing, "") == nanoseconds.ReplaceAllString(w.listing, "")
-		if w.isNoted = w.Damage != nil || isSame; w.isNoted && isDamaged {
+		if w.isNoted = w.Damage != nil || isSame && (isFinal || !isDamaged); w.isNoted && isDamaged {
 			w.Damage = cmp.Or(w.Damage, errors.New(damage))
 		}
 		if w.Newest != "" && (!w.isNoted || w.Damage != nil) {
@@ -82,8 +95,12 @@ func (w *LokiWAL) list() {
 			w.Newest, w.LastWrite = path, info.ModTime()
 		}
 	}
-	checkpoints, _ := fs.Glob(os.DirFS(w.Dir), "checkpoint.*[0-9]") // Only a bad pattern is an error.
-	for _, sub := range append(checkpoints, ".") {
+	pattern := "checkpoint.*[0-9]"
+	if w.IsIndex {
+		pattern = "*[0-9]" // the tables
+	}
+	subdirectories, _ := fs.Glob(os.DirFS(w.Dir), pattern) // Only a bad pattern is an error.
+	for _, sub := range append(subdirectories, ".") {
 		dir := filepath.Join(w.Dir, sub)
 		entries, err := os.ReadDir(dir)
 		if info, statErr := os.Stat(dir); statErr == nil && errors.Is(err, fs.ErrPermission) {
@@ -93,6 +110,9 @@ func (w *LokiWAL) list() {
 		for _, e := range entries {
 			name, path := filepath.ToSlash(filepath.Join(sub, e.Name())), filepath.Join(dir, e.Name())
 			isSegment := len(e.Name()) == 8 && strings.Trim(e.Name(), "0123456789") == ""
+			if w.IsIndex {
+				isSegment = tsdb.IsFile(e.Name())
+			}
 			if info, err := os.Stat(path); isSegment && err == nil && info.Size() > 0 {
 				w.segments = append(w.segments, path)
 				w.listing += fmt.Sprintln(name, info.Size(), info.ModTime().UnixNano())
@@ -100,6 +120,14 @@ func (w *LokiWAL) list() {
 			}
 		}
 	}
+}
+
+// Noun says what the files are, for messages.
+func (w *LokiWAL) Noun() string {
+	if w.IsIndex {
+		return "index"
+	}
+	return "write-ahead log"
 }
 
 // IsNoted reports whether an earlier run has replayed what can be read of the log.
@@ -113,7 +141,7 @@ func (w *LokiWAL) Note() error {
 		if !errors.Is(w.Damage, lokiwal.ErrUnreadable) {
 			return nil
 		}
-		text += damageMark + w.Damage.Error()
+		text += damageMark + w.Damage.Error() + readerMark
 	}
 	return atomicfile.Replace(w.note, []byte(text), 0o644)
 }
@@ -122,7 +150,9 @@ func (w *LokiWAL) Note() error {
 func (w *LokiWAL) Replay(ctx context.Context, emit func(*chunk.Chunk)) error {
 	replay := lokiwal.NewReplay(emit)
 	err := w.eachSegment(ctx, replay.ReadSegment)
-	w.Damage = cmp.Or(err, replay.Finish())
+	if err = cmp.Or(err, replay.Finish()); ctx.Err() == nil {
+		w.Damage = err
+	}
 	return ctx.Err()
 }
 
@@ -148,6 +178,9 @@ func (w *LokiWAL) eachSegment(ctx context.Context, read func(io.Reader) error) (
 // Check returns nil if the bucket has the lines of the log. Otherwise, and in doubt, the error says what to do. The
 // temporary copies of index files go into a new directory below b.Dir.
 func (w *LokiWAL) Check(ctx context.Context, b Bucket) error {
+	if w.IsIndex {
+		return w.checkIndex(ctx, b)
+	}
 	missing, all, err := 0, 0, w.Damage
 	if err == nil {
 		missing, all, err = w.unflushed(ctx, &b)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/lokiwal"
 )
 
 // TestNoteOnLokisWALOutlastsAnArchive matters because a second replay would bring back lines that were deleted since.
@@ -16,11 +18,27 @@ func TestNoteOnLokisWALOutlastsAnArchive(t *testing.T) {
 	require.NoError(t, os.WriteFile(segment, []byte("records"), 0o600))
 	found := func(at time.Time) []*LokiWAL {
 		require.NoError(t, os.Chtimes(segment, at, at))
-		return FindLokiWALs(dir, "")
+		return FindLokiWALs(dir, "", "")
 	}
 	require.NoError(t, found(written)[0].Note())
 
 	require.Empty(t, found(written))
 	require.Empty(t, found(written.Truncate(time.Second)))
 	require.Len(t, found(written.Add(time.Second)), 1, "Loki has run again")
+}
+
+func TestLogThatAnEarlierReleaseFoundDamagedIsReadOnceMore(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "00000000"), []byte("records"), 0o600))
+	found := func() *LokiWAL { return FindLokiWALs(dir, "", "")[0] }
+	earlier := found().listing + "damaged: unknown record type 4"
+	require.NoError(t, os.WriteFile(filepath.Join(dir, flushedNote), []byte(earlier), 0o600))
+
+	log := found()
+	require.False(t, log.IsNoted())
+	require.NoError(t, log.Damage)
+	log.Damage = lokiwal.ErrUnreadable
+	require.NoError(t, log.Note())
+	require.True(t, found().IsNoted())
+	require.EqualError(t, found().Damage, lokiwal.ErrUnreadable.Error())
 }

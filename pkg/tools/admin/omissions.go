@@ -66,7 +66,7 @@ func (b *opened) unflushedWAL(ctx context.Context) (problem string, lokiWrote ti
 		return fmt.Sprintf("the write-ahead log in %s has unflushed lines: start the store if it is stopped, let it "+
 			"flush them (POST /flush?wait=true), and run this command again", dir), lokiWrote
 	}
-	for _, loki := range fsck.FindLokiWALs(dir, b.cfg.LokiDefaultWALDir()) {
+	for _, loki := range fsck.FindLokiWALs(b.cfg.LokiDirectories()) {
 		if unflushed := loki.Check(ctx, *b.Bucket); unflushed != nil {
 			err, lokiWrote = errors.Join(err, unflushed), loki.LastWrite
 		}

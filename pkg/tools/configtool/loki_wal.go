@@ -15,7 +15,7 @@ import (
 
 // checkLokiWAL returns an error if Loki has left a write-ahead log with lines that the bucket may lack.
 func checkLokiWAL(ctx context.Context, cfg *config.Config) error {
-	wals := fsck.FindLokiWALs(cfg.Ingester.WAL.Dir, cfg.LokiDefaultWALDir())
+	wals := fsck.FindLokiWALs(cfg.LokiDirectories())
 	if len(wals) == 0 {
 		return nil
 	}
