@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 
 	"logstore/integration/harness"
 	"logstore/integration/harness/needs"
+	"logstore/integration/harness/testservers"
 	"logstore/internal/certs/certstest"
 )
 
@@ -136,12 +138,9 @@ func copyOfRsyslogd(t *testing.T) string {
 	return path
 }
 
-// TestSyslogFromRsyslog runs the configurations of the manual, and rsyslog's defaults.
-func TestSyslogFromRsyslog(t *testing.T) {
-	t.Parallel()
-	rsyslogd := copyOfRsyslogd(t)
-	needs.Program(t, "rsyslog-gnutls")
-	s := startSyslogStore(t)
+// rsyslogSnippets returns the configurations of the manual for this store: for TCP, and for TLS.
+func (s *syslogStore) rsyslogSnippets(t *testing.T) (plain, secure string) {
+	t.Helper()
 	page, err := os.ReadFile(filepath.Join(harness.Root, "docs/syslog.md"))
 	require.NoError(t, err)
 	blocks := regexp.MustCompile("(?s)```\n((?:action|global)\\(.*?)```").FindAllStringSubmatch(string(page), -1)
@@ -150,26 +149,79 @@ func TestSyslogFromRsyslog(t *testing.T) {
 		"1514", s.ports["tcp"], "6514", s.ports["tls"], "/etc/rsyslog.d", s.Dir)
 	clientPair := fmt.Sprintf(`global(DefaultNetstreamDriverCertFile="%s/cert.pem"
 		DefaultNetstreamDriverKeyFile="%[1]s/key.pem")`, s.Dir)
-	for tag, action := range map[string]string{
-		"counted": local.Replace(blocks[0][1]),
-		"secure":  clientPair + "\n" + local.Replace(blocks[1][1]),
-		"lines":   "*.* @@127.0.0.1:" + s.ports["tcp"],
-		"packets": "*.* @127.0.0.1:" + s.ports["udp"],
-	} {
-		dir := t.TempDir()
-		socket := filepath.Join(dir, "log")
-		config := harness.WriteFile(t, dir, "rsyslog.conf", fmt.Sprintf(`global(LocalHostname="web1")
+	return local.Replace(blocks[0][1]), clientPair + "\n" + local.Replace(blocks[1][1])
+}
+
+// startRsyslog starts the program with actions and a working directory, and returns the socket for its messages.
+func startRsyslog(t *testing.T, program, dir, actions string) (daemon *harness.Process, socket string) {
+	t.Helper()
+	socket = filepath.Join(dir, "log")
+	config := harness.WriteFile(t, dir, "rsyslog.conf", fmt.Sprintf(`global(LocalHostname="web1" workDirectory="%s")
 module(load="imuxsock" SysSock.Use="off")
 input(type="imuxsock" Socket="%s")
 %s
-`, socket, action))
-		daemon := harness.NewBareProcess(t, dir, "-n", "-f", config, "-i", filepath.Join(dir, "pid"))
-		daemon.Bin = rsyslogd
-		daemon.Launch()
-		harness.Eventually(t, time.Minute, "rsyslog listens", func() bool {
-			_, err := os.Stat(socket)
-			return err == nil
+`, dir, socket, actions))
+	daemon = harness.NewBareProcess(t, dir, "-n", "-f", config, "-i", filepath.Join(dir, "pid"))
+	daemon.Bin = program
+	daemon.Launch()
+	harness.Eventually(t, time.Minute, "rsyslog listens", func() bool {
+		_, err := os.Stat(socket)
+		return err == nil
+	})
+	return daemon, socket
+}
+
+// TestRsyslogOutlastsOutage logs more lines than rsyslog queues in memory while the store is down, and restarts
+// rsyslog. The host's own log must go on, and the store must get each line when it is back.
+func TestRsyslogOutlastsOutage(t *testing.T) {
+	t.Parallel()
+	rsyslogd := copyOfRsyslogd(t)
+	needs.Program(t, "rsyslog-gnutls")
+	s := startSyslogStore(t)
+	plain, secure := s.rsyslogSnippets(t)
+	// Nobody listens at this address, and no other test gets it.
+	down := `port="` + strconv.Itoa(testservers.FreePort(t)) + `"`
+	var want []string
+	for i := range 2000 {
+		want = append(want, fmt.Sprintf("order %04d paid", i))
+	}
+
+	for tag, snippet := range map[string]string{"plain": plain, "secure": secure} {
+		dir := t.TempDir()
+		own := filepath.Join(dir, "syslog")
+		inOutage := regexp.MustCompile(`port="\d+"`).ReplaceAllString(snippet, down)
+		daemon, socket := startRsyslog(t, rsyslogd, dir, inOutage+"*.* -"+own)
+		runLogger(t, strings.Join(want, "\n"), "-u", socket, "-t", tag)
+		harness.Eventually(t, time.Minute, "the host's own log has all lines", func() bool {
+			text, _ := os.ReadFile(own) // It may not exist yet.
+			return strings.Count(string(text), " paid") == len(want)
 		})
+		require.NoError(t, daemon.Stop())
+
+		daemon, _ = startRsyslog(t, rsyslogd, dir, snippet)
+		harness.Eventually(t, time.Minute, "the store has all lines", func() bool {
+			got := s.lines(t, `{service_name="`+tag+`"}`)
+			slices.Sort(got)
+			return slices.Equal(want, slices.Compact(got)) // rsyslog may repeat a line after its restart.
+		})
+		daemon.Kill()
+	}
+}
+
+// TestSyslogFromRsyslog runs the configurations of the manual, and rsyslog's defaults.
+func TestSyslogFromRsyslog(t *testing.T) {
+	t.Parallel()
+	rsyslogd := copyOfRsyslogd(t)
+	needs.Program(t, "rsyslog-gnutls")
+	s := startSyslogStore(t)
+	plain, secure := s.rsyslogSnippets(t)
+	for tag, action := range map[string]string{
+		"counted": plain,
+		"secure":  secure,
+		"lines":   "*.* @@127.0.0.1:" + s.ports["tcp"],
+		"packets": "*.* @127.0.0.1:" + s.ports["udp"],
+	} {
+		daemon, socket := startRsyslog(t, rsyslogd, t.TempDir(), action)
 		runLogger(t, "same\nsame\nlast\n", "-u", socket, "-t", tag, "-p", "daemon.warning")
 		s.await(t, `{host="web1", service_name="`+tag+`"} | detected_level="warn"`, "same", "same", "last")
 		daemon.Kill()
