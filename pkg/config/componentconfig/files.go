@@ -13,7 +13,7 @@ import (
 )
 
 // files reads the files that the configuration names: certificates, users, and limits of tenants. It also checks the
-// hosts on which the process listens. It returns all errors.
+// hosts on which the process listens, and that its lines outlast a stop. It returns all errors.
 func (s *Settings) files(machine Host) error {
 	var errs config.Errors
 	check := func(path string, err error) {
@@ -48,6 +48,9 @@ func (s *Settings) files(machine Host) error {
 	}
 	for _, one := range s.sockets() {
 		check(one.hostKey, listenable(one.host, machine.lookup))
+	}
+	for key, dir := range s.directoriesWithLines() {
+		check(key, machine.outlastsService(dir))
 	}
 	if s.Clustered {
 		if info, err := os.Stat(s.Ring.TokensFile); err == nil && info.IsDir() {

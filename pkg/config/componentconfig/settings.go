@@ -38,6 +38,8 @@ type Host struct {
 	// Version is the version of the build.
 	Version string
 
+	// mounts is the text of /proc/self/mountinfo.
+	mounts string
 	lookup func(ctx context.Context, name string) ([]string, error) // of tests; nil: the resolver of the system
 }
 
@@ -47,7 +49,8 @@ func ThisHost() Host {
 	if err != nil {
 		name = "logstore"
 	}
-	return Host{Name: name, Memory: 1 << 30}
+	mounts, _ := os.ReadFile("/proc/self/mountinfo") // Only Linux has it.
+	return Host{Name: name, Memory: 1 << 30, mounts: string(mounts)}
 }
 
 // Settings has the Config of every package.
