@@ -159,6 +159,7 @@ func TestRendered(t *testing.T) {
 func render(t *testing.T) {
 	t.Helper()
 	renderRefused(t)
+	renderRetentions(t)
 	renderReused(t)
 	for _, name := range cases(t) {
 		values := "values/" + name + ".yaml"

@@ -114,6 +114,7 @@ config: |
 
 # Additional blocks of the configuration. They are merged into config and take precedence; lists are replaced, not merged.
 # When moving from Loki's chart, copy loki.schemaConfig and loki.limits_config here as schema_config and limits_config.
+# Move its retention_period to retention: the chart refuses one that has no effect, or is shorter than retention.
 extraConfig: {}
 
 # Rules that drop and mask pushed lines (docs/ingest-rules.md). Members reload changed rules without a restart.

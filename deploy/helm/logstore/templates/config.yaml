@@ -1,4 +1,5 @@
 {{- include "logstore.checkValues" (dict "values" .Values "at" "" "root" .) }}
+{{- include "logstore.checkRetention" . }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
