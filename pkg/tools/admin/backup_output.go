@@ -178,13 +178,15 @@ func (t *text) review(v *backup.RequestReview) {
 			fmt.Fprintf(t, "  %s of tenant %s (%s), from %s to %s: %s\n",
 				r.ID, r.Tenant, r.Status, r.Start, r.End, cli.OneLine(r.Query))
 			if r.MissingFrom != "" {
-				fmt.Fprintf(t, "    It was cancelled or removed before snapshot %s.\n", r.MissingFrom)
+				fmt.Fprintf(t, "    It is gone from snapshot %s.\n", r.MissingFrom)
 			}
 		}
 	}
 	list(v.Pending, "These delete requests are pending. They hide their lines, and the store may process them\n"+
 		"as soon as it starts. To stop one, start the store with deletion_mode: filter-only in\n"+
 		"limits_config, and run logstore delete cancel -force ID.")
+	list(v.Cancelled, "These pending delete requests are not restored, because they were probably cancelled. Their\n"+
+		"lines are visible. Recreate the requests that you still need with logstore delete create.")
 	list(v.Later, "Only later snapshots have these delete requests, so their lines were restored. Recreate the "+
 		"requests\n"+
 		"that you still need with logstore delete create.")

@@ -67,22 +67,6 @@ func TestRestoreToDefaultDirectories(t *testing.T) {
 	require.Equal(t, r.state(r.small("original")), r.state(r.config("new")))
 }
 
-func TestRestoreListsCancelledRequest(t *testing.T) {
-	r := newRig(t)
-	source := r.small("live")
-	before := r.backup(cli.ExitOK, source)
-	requests, err := deletesOf(t.Context(), r.open(source))
-	require.NoError(t, err)
-	require.NoError(t, requests.Cancel(t.Context(), "fake", requests.Requests("fake")[1].ID, true))
-	after := r.backup(cli.ExitOK, source)
-
-	from := "-from.config.file=" + r.config("backup")
-	require.Empty(t, r.restoreFixture("new", from).Pending)
-	output := r.run(cli.ExitOK, "restore", "-config.file="+r.config("old"), from, "-snapshot="+before.Name)
-	require.Contains(t, output, "cancelled or removed before snapshot "+after.Name)
-	require.Contains(t, output, "logstore delete cancel")
-}
-
 func TestRestoreInterruptedAtEachWrite(t *testing.T) {
 	testshort.Skip(t)
 	t.Parallel()

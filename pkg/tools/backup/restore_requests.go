@@ -13,8 +13,11 @@ import (
 
 // RequestReview has the delete requests on which an operator has to decide after a restore.
 type RequestReview struct {
-	// Pending are not fully processed in the snapshot.
+	// Pending are not fully processed in the snapshot, and are restored.
 	Pending []ReviewedRequest `json:"pending_delete_requests"`
+	// Cancelled are pending in the snapshot, too, but are not restored: a later snapshot lacks them, and none before
+	// that one has them as processed.
+	Cancelled []ReviewedRequest `json:"cancelled_delete_requests"`
 	// Later are only in later snapshots.
 	Later []ReviewedRequest `json:"later_delete_requests"`
 }
@@ -42,19 +45,21 @@ func reviewed(r *deletes.Request) ReviewedRequest {
 	}
 }
 
-// reviewRequests compares the delete requests of the snapshot with those of the later snapshots.
+// reviewRequests compares the delete requests of the snapshot with those of the later snapshots. It takes the cancelled
+// ones out of the snapshot, because the restored store would carry them out as soon as it starts.
 func (r *restoreRun) reviewRequests(ctx context.Context, later []string) error {
 	requests, err := deletes.RequestsIn(itemsOf(r.snap, fsck.DeletesKind))
 	if err != nil {
 		return err
 	}
-	review := RequestReview{Pending: []ReviewedRequest{}, Later: []ReviewedRequest{}}
+	review := RequestReview{Pending: []ReviewedRequest{}, Cancelled: []ReviewedRequest{}, Later: []ReviewedRequest{}}
 	for i := range requests {
 		if requests[i].Status() != deletes.Processed {
 			review.Pending = append(review.Pending, reviewed(&requests[i]))
 		}
 	}
 
+	wasProcessed := map[string]bool{}
 	for _, name := range later {
 		snap, err := r.From.read(ctx, name, func(snapshot.Chunk) {})
 		if err == nil {
@@ -66,6 +71,9 @@ func (r *restoreRun) reviewRequests(ctx context.Context, later []string) error {
 		}
 		for i := range requests {
 			request := reviewed(&requests[i])
+			if request.Status == deletes.Processed {
+				wasProcessed[request.key()] = true
+			}
 			if _, isRestored := r.snap.State[fsck.DeletesKind][request.key()]; !isRestored {
 				isOlderVersion := func(old ReviewedRequest) bool { return old.key() == request.key() }
 				review.Later = append(slices.DeleteFunc(review.Later, isOlderVersion), request)
@@ -78,6 +86,17 @@ func (r *restoreRun) reviewRequests(ctx context.Context, later []string) error {
 				}
 			}
 		}
+		review.Pending = slices.DeleteFunc(review.Pending, func(request ReviewedRequest) bool {
+			isCancelled := request.MissingFrom == name && !wasProcessed[request.key()]
+			if isCancelled {
+				review.Cancelled = append(review.Cancelled, request)
+			}
+			return isCancelled
+		})
+	}
+	for _, request := range review.Cancelled {
+		delete(r.snap.State[fsck.DeletesKind], request.key())
+		r.result.DeleteRequests--
 	}
 	r.result.RequestReview = review
 	return nil
