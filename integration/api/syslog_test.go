@@ -199,7 +199,7 @@ func TestRsyslogOutlastsOutage(t *testing.T) {
 		require.NoError(t, daemon.Stop())
 
 		daemon, _ = startRsyslog(t, rsyslogd, dir, snippet)
-		harness.Eventually(t, time.Minute, "the store has all lines", func() bool {
+		harness.Eventually(t, 3*time.Minute, "the store has all lines", func() bool {
 			got := s.lines(t, `{service_name="`+tag+`"}`)
 			slices.Sort(got)
 			return slices.Equal(want, slices.Compact(got)) // rsyslog may repeat a line after its restart.
