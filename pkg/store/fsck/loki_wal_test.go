@@ -39,6 +39,9 @@ func TestLogThatAnEarlierReleaseFoundDamagedIsReadOnceMore(t *testing.T) {
 	require.NoError(t, log.Damage)
 	log.Damage = lokiwal.ErrUnreadable
 	require.NoError(t, log.Note())
+	note, err := os.ReadFile(filepath.Join(dir, flushedNote))
+	require.NoError(t, err)
+	require.Equal(t, log.listing+"damaged: damaged or unknown write-ahead log\nreader 2", string(note))
 	require.True(t, found().IsNoted())
 	require.EqualError(t, found().Damage, lokiwal.ErrUnreadable.Error())
 }
