@@ -14,6 +14,8 @@ type clock struct {
 	// day is that of times without a date; it advances when the time of day starts over.
 	day  time.Time
 	last int64
+	// wall is the last timestamp as if it were in UTC, or 0 if that timestamp has a zone of its own.
+	wall int64
 	// restored is set if day continues from an earlier reader, which has told how it was inferred.
 	restored bool
 
@@ -46,6 +48,7 @@ func (c *clock) timestamp(s *logline.Stamp) int64 {
 }
 
 func (c *clock) convert(s *logline.Stamp) int64 {
+	c.wall = 0
 	if s.Epoch {
 		c.last = s.Unix
 		return s.Unix
@@ -62,11 +65,12 @@ func (c *clock) convert(s *logline.Stamp) int64 {
 		year = c.continuedYear(c.yearOf(s), month, day)
 	}
 	rest := int64(s.Minute*60+s.Second)*1e9 + int64(s.Nanos)
+	wall := (daysSince1970(year, month, day)*86400+int64(s.Hour*3600))*1e9 + rest
 	if s.Zoned {
-		c.last = (daysSince1970(year, month, day)*86400+int64(s.Hour*3600-s.Offset))*1e9 + rest
+		c.last = wall - int64(s.Offset)*1e9
 		return c.last
 	}
-	c.zoneGuessed = true
+	c.zoneGuessed, c.wall = true, wall
 	if hour := [4]int{year, month, day, s.Hour}; hour != c.hour || c.hourStart == 0 {
 		c.hour = hour
 		at := time.Date(year, time.Month(month), day, s.Hour, 0, 0, 0, c.zone)

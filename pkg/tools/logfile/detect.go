@@ -111,6 +111,7 @@ func (e *election) vote(line []byte) {
 	case position.place == atStart:
 	case bytes.Equal(header, line[from:to]):
 		position = layout{place: atHeader}
+	case e.preferTimeKey(line, &position):
 	case position.place != atKey && isMarker(line, from, to):
 		position = layout{place: atMarker}
 		e.startMarker = e.startMarker || bytes.Contains(bytes.ToLower(line[:from]), []byte("start"))
@@ -123,13 +124,40 @@ func (e *election) vote(line []byte) {
 	e.firstVoter[position] = cmp.Or(e.firstVoter[position], e.voters)
 }
 
+// preferTimeKey moves the position of the first date of a logfmt line to a key that is a better name for the line's
+// time, as in JSON. It reports whether there is such a key.
+func (e *election) preferTimeKey(line []byte, position *layout) (moved bool) {
+	// Loggers write their own key before those of the caller, which may have any name.
+	best := keyRank(strings.TrimSuffix(position.key, "="))
+	if isOfLogger := best <= keyRank("@t") && best != keyRank("date"); isOfLogger ||
+		logline.FormatOf(line) != logline.Logfmt {
+		return false
+	}
+	for pair := range bytes.FieldsSeq(line) {
+		key := pair[:bytes.IndexByte(pair, '=')+1]
+		if len(key) == 0 {
+			continue
+		}
+		var s logline.Stamp
+		l := layout{place: atKey, key: string(key), inPair: true}
+		// A number needs one of the usual names, since it may be anything.
+		if rank := keyRank(l.keyName()); rank < best && l.find(line, e.order, &s) &&
+			(!s.Epoch || rank < len(timeKeys) && s.Unix >= oldestEpoch && s.Unix <= e.newest) {
+			*position, best, moved = l, rank, true
+		}
+	}
+	return moved
+}
+
+// oldestEpoch is the year 2000. A smaller number is not taken for a time since 1970.
+const oldestEpoch = 946684800e9
+
 // voteForNumber votes for the first number of a line that could be a time since 1970. date is the line's written date,
 // if it has one, which begins at dateStart. The result says whether the number is the line's time rather than the date.
 func (e *election) voteForNumber(line []byte, date *logline.Stamp, dateStart int) bool {
-	const oldest = 946684800e9 // the year 2000
 	var s logline.Stamp
 	for from, to := nextStamp(line, 0, e.order, &s); to > 0; from, to = nextStamp(line, to, e.order, &s) {
-		if !s.Epoch || s.Unix < oldest || s.Unix > e.newest {
+		if !s.Epoch || s.Unix < oldestEpoch || s.Unix > e.newest {
 			continue
 		}
 		position := positionOf(line, from)

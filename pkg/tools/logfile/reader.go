@@ -44,6 +44,8 @@ type Entry struct {
 	overdue bool
 	// borrowed is set if the entry has no time of its own.
 	borrowed bool
+	// wall is clock.wall for the entry's own time.
+	wall int64
 	// cursor is the place of the entry in the journal of systemd.
 	cursor string
 	// hasOwnPriority is set if the sender of the journal's entry has chosen its priority, and so has not printed it.
@@ -61,6 +63,8 @@ func (e *Entry) EndsAfter(offset int64) bool { return max(e.End, e.streamEnd) > 
 type Options struct {
 	// Zone is the time zone of timestamps without one; nil is that of the machine.
 	Zone *time.Location
+	// ZoneAssumed is set if the user has not stated Zone, so that a log may show another one.
+	ZoneAssumed bool
 	// Order is the order of dates such as 03/04/2025.
 	Order DateOrder
 	// Encoding is the encoding of a text without a byte-order mark. With nil it is detected. Lines that are
@@ -239,6 +243,9 @@ func (r *Reader) detect() error {
 	}
 	r.guesses.Recoded = false // A line of the sample may be a part, or binary data of the journal.
 	r.format = formatOf(sample, lines)
+	if r.opts.ZoneAssumed {
+		r.clock.zone = cmp.Or(w3cZone(lines), r.clock.zone)
+	}
 	r.read, r.lines.skipZeros = r.nextText, true
 	r.dockerLineEnds = bytes.Contains(sample, []byte(`\n"`))
 	switch r.format {
@@ -462,7 +469,7 @@ func (r *Reader) object(line []byte) (e Entry, role lineRole, ok bool) {
 	} else if r.neighborTime() != 0 {
 		r.guesses.Untimed++
 	}
-	e = Entry{Object: true, Time: r.neighborTime(), borrowed: !dated}
+	e = Entry{Object: true, Time: r.neighborTime(), borrowed: !dated, wall: r.clock.wall}
 	unwrapped, docker := e.unwrap(line)
 	if !unwrapped {
 		e.Text, e.Metadata = bytes.Clone(line), nil
@@ -543,6 +550,8 @@ func (e *Entry) unwrap(object []byte) (ok, docker bool) {
 type Guesses struct {
 	// Zone is the assumed time zone, nil if each timestamp had its own.
 	Zone *time.Location
+	// AdoptedZone is the offset, such as UTC+02:00, that has replaced Zone for the new lines of a followed log.
+	AdoptedZone string
 	// Year and Day are set if they were inferred, Time if there were no timestamps at all.
 	Year, Day, Time bool
 	// DayNamed is set in place of Day if the day was taken from the name of the file or of its directory.

@@ -261,7 +261,7 @@ func (r *Reader) parseLine(line []byte) (Entry, lineRole) {
 	if role == timedLine {
 		line = bytes.Clone(line)
 	}
-	return Entry{Time: r.neighborTime(), Text: line, borrowed: role != timedLine}, role
+	return Entry{Time: r.neighborTime(), Text: line, borrowed: role != timedLine, wall: r.clock.wall}, role
 }
 
 // endsRecord reports whether a line is a marker such as "End-Date: TIME", whose time begins no entry.

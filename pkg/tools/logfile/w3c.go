@@ -2,6 +2,8 @@ package logfile
 
 import (
 	"bytes"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +33,34 @@ func isW3CWithoutDates(lines [][]byte) bool {
 		}
 	}
 	return dated && timeOnly
+}
+
+var (
+	// w3cLocal matches a directive that declares local times, such as "#Time Format: Local" of the Windows firewall.
+	w3cLocal  = regexp.MustCompile(`(?i)\blocal[ _-]?time|\btime[ _-]?(format|zone)?:? *local\b`)
+	w3cOffset = regexp.MustCompile(`(?i)^#(?:GMT-Offset:|Time[ -]?zone:|Date:.*:[\d.]+) *(?:UTC|GMT)?([+-]\d\d):?(\d\d)`)
+)
+
+// w3cZone returns the zone of a W3C log, which is UTC unless its header has another offset. It returns nil for local
+// times, and for any other text.
+func w3cZone(lines [][]byte) *time.Location {
+	zone, hasFields := time.UTC, false
+	for _, line := range lines {
+		if len(line) > 0 && line[0] != '#' {
+			break
+		}
+		hasFields = hasFields || hasPrefix(line, w3cFields)
+		if m := w3cOffset.FindSubmatch(line); m != nil {
+			offset, _ := time.ParseDuration(fmt.Sprintf("%sh%sm", m[1], m[2])) // These are digits.
+			zone = fixedZone(offset)
+		} else if zone == time.UTC && w3cLocal.Match(line) {
+			zone = nil
+		}
+	}
+	if !hasFields {
+		return nil
+	}
+	return zone
 }
 
 // w3cDateStamp reads the directive #Date.

@@ -109,7 +109,8 @@ An interrupted push of files resumes where it stopped when the same command is r
 (-retries). The store keeps each line once, even if it is sent twice. Exit code 3 means that the store rejected some lines. The reason
 is on the standard error.
 
-Pushing a file again with another -timezone stores its lines twice, because their timestamps differ. Retention goes by
+Pushing a file again from another machine stores its lines twice, unless both commands have the same -host, or -host=.
+So does another -timezone, because the timestamps differ. Retention goes by
 the timestamps too: imported lines that are older than the retention period expire after the import. With
 reject_old_samples, the store rejects lines older than reject_old_samples_max_age.
 
@@ -143,7 +144,8 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 		return err
 	})
 	set.StringVar(&p.zone, "timezone", "",
-		"time `ZONE` for timestamps without one, such as Europe/Berlin, UTC or UTC+02:00 (default: local time)")
+		"time `ZONE` for timestamps without one, such as Europe/Berlin, UTC or UTC+02:00 (default: local time, or "+
+			"UTC in a W3C log; -follow adopts the offset that new lines show)")
 	set.StringVar(&p.dateOrder, "date-order", "",
 		"`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only if the dates are ambiguous")
 	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or "+
@@ -159,8 +161,8 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.Func("exclude", "`PATTERN` of files to skip: a name such as '*.gz', or with a slash the path of a file or "+
 		"directory; may be repeated", p.exclude.Add)
 	set.StringVar(&p.host, "host", "", "`NAME` for the host label; unlike -label, this flag does not turn off the "+
-		"automatic filename and service_name labels. With -follow, plain files get the machine's name by default, "+
-		"except in the container image; -host= turns that off")
+		"automatic filename and service_name labels. By default, plain files get the machine's name as the label "+
+		"pushed_from instead, except in the container image; -host= sets neither")
 	set.StringVar(&p.positions, "positions", "", "`FILE` in which -follow keeps its positions; by default, a file "+
 		"for this store, tenant, labels and paths in $XDG_STATE_HOME/logstore or ~/.local/state/logstore")
 	set.BoolVar(&p.restart, "restart", false,

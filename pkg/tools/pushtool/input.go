@@ -116,6 +116,7 @@ func (p *pushFlags) options(latest time.Time) logfile.Options {
 	raw := p.input == inputRaw
 	return logfile.Options{
 		Zone:        p.location,
+		ZoneAssumed: p.zone == "",
 		Order:       p.order,
 		Encoding:    p.encoding,
 		Latest:      latest,

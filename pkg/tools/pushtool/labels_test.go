@@ -1,6 +1,7 @@
 package pushtool
 
 import (
+	"flag"
 	"path/filepath"
 	"testing"
 
@@ -41,8 +42,8 @@ func TestServiceOfFile(t *testing.T) {
 
 func TestLabelsOfContainer(t *testing.T) {
 	const dir = "/var/log/pods/shop_cart-5d9c_8f1e-77/server/"
-	flags := &pushFlags{}
-	p := pusher{flags: flags}
+	flags := &pushFlags{set: flag.NewFlagSet("push", flag.ContinueOnError)}
+	p := pusher{flags: flags, machineLabel: pushedFromLabel}
 	for _, name := range []string{"0.log", "0.log.20250314-081501", "0.log.20250314-081501.gz"} {
 		assert.Equal(t, `{container="server", filename="`+dir+`0.log", namespace="shop", pod="cart-5d9c", `+
 			`service_name="server"}`, client.FormatLabels(p.labelsOf(logfile.LogName(dir+name))))
@@ -50,5 +51,6 @@ func TestLabelsOfContainer(t *testing.T) {
 	flags.labels = map[string]string{"node": "a", "namespace": "mine"}
 	assert.Equal(t, `{container="server", namespace="mine", node="a", pod="cart-5d9c"}`,
 		client.FormatLabels(p.labelsOf(dir+"3.log")))
-	assert.Equal(t, flags.labels, p.labelsOf("/var/log/pods/shop/server/0.log"))
+	assert.Equal(t, `{namespace="mine", node="a", pushed_from=`+quotedHostname(t)+`}`,
+		client.FormatLabels(p.labelsOf("/var/log/pods/shop/server/0.log")))
 }

@@ -76,12 +76,11 @@ func (c *logConverter) convertExported(e logfile.Entry) (pushItem, error) {
 	if err != nil {
 		return pushItem{}, fmt.Errorf("%s:%d: %w", c.name, e.Line, err)
 	}
-	set, meta := c.set, c.p.flags.metadata
+	set, meta := maps.Clone(c.set), c.p.flags.metadata
+	if c.p.flags.labels[pushedFromLabel] == "" {
+		delete(set, pushedFromLabel) // An export is the same, whichever machine pushes it.
+	}
 	if len(one.labels) > 0 {
-		set = maps.Clone(set)
-		if set == nil {
-			set = map[string]string{}
-		}
 		if len(c.p.flags.labels) == 0 {
 			delete(set, serviceLabel) // The line's own labels name its service.
 		}

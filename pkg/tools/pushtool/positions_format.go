@@ -27,6 +27,8 @@ type positions struct {
 	Paths   []string                `json:"paths,omitempty"`
 	Files   []logfile.Position      `json:"files,omitempty"`
 	Journal logfile.JournalPosition `json:"journal,omitzero"`
+	// MachineLabel is pusher.machineLabel, in the first record.
+	MachineLabel string `json:"machine_label,omitempty"`
 	// Times is written only by release 0.5, in place of the ties of each file.
 	Times map[string]usedTimes `json:"times,omitempty"`
 	// Unacknowledged has the entries before the positions that the store may lack.

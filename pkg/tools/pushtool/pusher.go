@@ -37,6 +37,8 @@ type pusher struct {
 	push pushFunc
 	// times belongs to the goroutine that reads the inputs.
 	times pushTimes
+	// machineLabel is the name of the label that plain files get by default.
+	machineLabel string
 
 	batch                   pushBatch
 	span                    timeSpan
@@ -56,7 +58,7 @@ func newPusher(p *pushFlags, cl *client.Client, io *cli.IO) *pusher {
 	push := func(ctx context.Context, streams []wire.PushStream) error {
 		return cl.Push(ctx, streams, p.compression)
 	}
-	return &pusher{flags: p, client: cl, io: io, progress: progress, push: push}
+	return &pusher{flags: p, client: cl, io: io, progress: progress, push: push, machineLabel: pushedFromLabel}
 }
 
 // pushBatch is the next request.

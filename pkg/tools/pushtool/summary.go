@@ -68,7 +68,9 @@ func describeGuesses(g *logfile.Guesses, counts bool) []string {
 			out = append(out, text)
 		}
 	}
-	if g.Zone != nil {
+	if g.AdoptedZone != "" {
+		out = append(out, "new times read as "+g.AdoptedZone+", to match when the lines are written (see -timezone)")
+	} else if g.Zone != nil {
 		out = append(out, "times read as "+zoneName(g.Zone))
 	}
 	add(g.AmbiguousZone != "", "the abbreviation "+g.AmbiguousZone+" matches several time zones (use -timezone)")
