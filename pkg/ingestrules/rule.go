@@ -146,7 +146,7 @@ func (r *rule) compileMatch() error {
 		switch stage := stage.(type) {
 		case *syntax.LineFilter:
 		case *syntax.Search:
-			stage.Strict = r.Action == Drop
+			stage.InRule, stage.Strict = true, r.Action == Drop
 		case *syntax.LabelFilterStage:
 			filtersLabels = true
 		default:

@@ -92,11 +92,21 @@ func (f *entryFilter) mayBeEscaped(b []byte) bool {
 
 func (f *entryFilter) inMetadata(cpu *cpupool.Slot, meta []model.Pair) bool {
 	for _, p := range meta {
-		if f.names(p.Name) && (f.anyValue || f.text.Keeps(cpu, raw(p.Value))) {
+		if f.names(p.Name) && (f.anyValue || !isFromCarrier(p) && f.text.Keeps(cpu, raw(p.Value))) {
 			return true
 		}
 	}
 	return false
+}
+
+// isFromCarrier reports whether syslog or a container runtime gives such metadata to every line. Words skip it, or err
+// would match all lines of stderr. Skip indexes still have it, so they only rule out fewer blocks.
+func isFromCarrier(p model.Pair) bool {
+	switch p.Name {
+	case "stream", "log_iostream", "log.iostream": // Ingest rules see the name as it was sent.
+		return p.Value == "stdout" || p.Value == "stderr"
+	}
+	return p.Name == "syslog_facility"
 }
 
 // mayBeInMetadata reports whether the metadata of some entry of a block may have the text.
