@@ -49,7 +49,9 @@ func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
 		if q, err = q.In(zone).Resolve(ctx, a.deps.Querier, req.Interval, advice); err != nil {
 			return err
 		}
-		out.Result, err = q.Run(ctx, a.deps.Querier, req, advice)
+		if out.Result, err = q.Run(ctx, a.deps.Querier, req, advice); err == nil {
+			q.CheckUnits(ctx, a.deps.Querier, req.Interval, &out.Result)
+		}
 		out.Translation = q.Translation(advice)
 		return err
 	})

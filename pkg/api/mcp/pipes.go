@@ -31,6 +31,7 @@ func (c *call) piped(ctx context.Context, t *search.Query, around int, direction
 	if err != nil {
 		return err
 	}
+	t.CheckUnits(ctx, q, c.span, &res)
 	t.Advise(ctx, q, c.span, advice)
 	c.noteAdvice(advice)
 

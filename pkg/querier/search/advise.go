@@ -43,6 +43,24 @@ type adviser struct {
 	checkedDurations bool
 	// samples has the results of sampleServices, by their queries.
 	samples map[string][]serviceSample
+	// namedHidden has the labels of which a note says that they hide a field.
+	namedHidden map[string]bool
+	// unitDoubt is the first note which says that a unit of durations looks wrong.
+	unitDoubt string
+}
+
+// newAdviser returns an adviser for a time range, and the function that ends its lookups.
+func (q *Query) newAdviser(
+	ctx context.Context, store Querier, interval model.Interval, advice *Advice,
+) (*adviser, context.CancelFunc) {
+	ctx, cancel := context.WithTimeoutCause(querier.WithInternalQueries(ctx, ""), adviceTime, errSlowAdvice)
+	return &adviser{
+		lookups:     lookups{ctx: ctx, querier: store, interval: interval},
+		parsed:      q,
+		advice:      advice,
+		samples:     map[string][]serviceSample{},
+		namedHidden: map[string]bool{},
+	}, cancel
 }
 
 // Advise adds the notes and suggestions that depend on the lines of a time range. If the search finds nothing, a note
@@ -52,18 +70,16 @@ func (q *Query) Advise(ctx context.Context, store Querier, interval model.Interv
 	if q.search == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeoutCause(querier.WithInternalQueries(ctx, ""), adviceTime, errSlowAdvice)
+	a, cancel := q.newAdviser(ctx, store, interval, advice)
 	defer cancel()
 
-	a := &adviser{lookups: lookups{ctx: ctx, querier: store, interval: interval}, parsed: q, advice: advice}
-	a.samples = map[string][]serviceSample{}
 	for _, sub := range q.search.Subsearches {
 		a.advisePart(q.inner(sub), sub.Fields...)
 	}
 	a.advisePart(q.outer())
 
-	if a.err != nil && ctx.Err() != nil {
-		a.err = context.Cause(ctx)
+	if a.err != nil && a.ctx.Err() != nil {
+		a.err = context.Cause(a.ctx)
 	}
 	if a.err != nil {
 		advice.note(fmt.Sprintf("The store could not check the search for likely mistakes: %v", a.err))
@@ -222,10 +238,11 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
 		}
 	}
-	if hidden := t.Label + "_extracted"; isText(test) && works(hidden+":"+a.text(test.Span)) {
-		a.suggest(t.NameSpan, hidden)
-		return "A label or structured metadata named " + name +
-			" takes precedence over the field of the same name in the line."
+	mayBeHidden := isText(test) || len(values) > 0
+	if c := (check{adviser: a, term: t, test: test}); mayBeHidden && works(c.hiddenTerm()) {
+		a.namedHidden[t.Label] = true
+		a.suggest(t.NameSpan, t.Label+hiddenSuffix)
+		return hiddenNote(t.Label)
 	}
 
 	if len(values) == 0 {

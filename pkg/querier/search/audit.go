@@ -251,6 +251,7 @@ func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bo
 	if !mayBeSilent {
 		a.briefly("the spelling of their levels", func() { isRespelt = a.warnOfLevel(r.Query, last) })
 	}
+	a.briefly("fields that a label hides", func() { a.checkHiddenFields(r.Query, matchers) })
 	namesMetadata := a.warnOfMetadata(r.Query.Matchers, streams)
 	if mayBeSilent || isRespelt || namesMetadata || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
 		return

@@ -30,7 +30,7 @@ var (
 			`denied|blocked|rejected|5[\d.x]{2})($|[|).])|[/_.-]errors?([._]log)?$`)
 	// sourceName matches labels that say which service writes a stream, or where it runs.
 	sourceName = regexp.MustCompile(`(?i)(^|_)(service|app|job|source|unit|deployment|container|pod|namespace|` +
-		`cluster|env|environment|region|host|hostname|instance|node)($|_)`)
+		`cluster|env|environment|region|host|hostname|pushed_from|instance|node)($|_)`)
 )
 
 // namesSource reports whether a matcher says who writes the lines, as opposed to what they are about.

@@ -47,7 +47,7 @@ var doubtTexts = [doubts]string{
 func (a *adviser) noteDurations(checks []*durationCheck) {
 	const withExample = 3
 	var sentences []string
-	doubtsUnit, doubtsField := false, false
+	doubtsUnit, doubtsField, looksWrong := false, false, false
 	for d := range doubts {
 		var named []string
 		for _, c := range checks {
@@ -61,6 +61,7 @@ func (a *adviser) noteDurations(checks []*durationCheck) {
 		}
 		if named != nil {
 			sentences = append(sentences, fmt.Sprintf(doubtTexts[d], strings.Join(named, ", ")))
+			looksWrong = looksWrong || d == twoUnits || d == unitUnlikely
 			doubtsUnit = doubtsUnit || d <= unitGuessed
 			doubtsField = doubtsField || d > unitGuessed
 		}
@@ -86,7 +87,10 @@ func (a *adviser) noteDurations(checks []*durationCheck) {
 	if a.durationTerms() != nil {
 		advice += ", and compare after it, as in | where duration>1s"
 	}
-	a.note("%s %s.", strings.Join(sentences, " "), advice)
+	note := fmt.Sprintf("%s %s.", strings.Join(sentences, " "), advice)
+	if a.note("%s", note); looksWrong && a.unitDoubt == "" {
+		a.unitDoubt = note
+	}
 	a.suggestUnits(checks)
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
@@ -80,6 +82,10 @@ func (a *adviser) checkFields(p *part, taken []string) {
 		}
 		if uses[field] >= usesFirstValue && slices.ContainsFunc(sample, hasSeveralValues) {
 			a.note("Some lines have several values for %q. Only the first value is used.", field)
+		}
+
+		if uses[field] > usedAsTerm && (name.Kind == searchexpr.Field || name.Kind == searchexpr.Severity) {
+			a.checkOwnValues(terms, &name)
 		}
 
 		switch {
@@ -167,26 +173,39 @@ func (a *adviser) checkSpacedUnits(name *searchexpr.Name, sample engine.Streams)
 func (a *adviser) checkOwnServices(terms []string, field string) {
 	samples, _ := a.sampleServices(a.lookups, terms) // The table is right without this note.
 	for _, spelled := range []string{"service", "service.name"} {
-		if own := otherService(samples, searchexpr.NameOf(spelled).Key); own != "" {
+		if own := otherValue(samples, searchexpr.NameOf(spelled).Key, searchexpr.ServiceOf); own != "" {
 			a.note("In a pipe, %s is the service of the stream. Some lines have their own %s, such as %q. "+
 				"Write %[2]s_extracted to use that field.", field, spelled, truncate.Prefix(own, 40))
 		}
 	}
 }
 
-// otherService returns a value of a key that differs from the service of its stream, or "".
-func otherService(samples []serviceSample, key string) string {
+// checkOwnValues notes the lines whose field differs from the stream label of its name, which a pipe takes.
+func (a *adviser) checkOwnValues(terms []string, name *searchexpr.Name) {
+	look := a.lookups // The table is right without this note.
+	if len(look.labelValues(name.Label)) == 0 {
+		return
+	}
+	samples, _ := a.sampleServices(look, terms)
+	if own := otherValue(samples, name.Key, func(s labels.Labels) string { return s.Get(name.Label) }); own != "" {
+		a.note("In a pipe, %s is the label of the stream. Some lines have their own %[1]s, such as %q. "+
+			"Write %[1]s_extracted to use that field.", name.Label, truncate.Prefix(own, 40))
+	}
+}
+
+// otherValue returns a value of a key that differs from the value which its stream has, or "".
+func otherValue(samples []serviceSample, key string, ofStream func(labels.Labels) string) string {
 	var reader logline.Reader
 	for i := range samples {
 		for stream, entry := range samples[i].entries {
 			own := entry.Metadata.Get(pipeline.LabelOf(stream, key))
-			reader.Values([]byte(entry.Line), key, func(f *logline.Field) bool {
+			reader.Values([]byte(storedLine(entry)), key, func(f *logline.Field) bool {
 				if own == "" && !f.Object && !f.Aside {
 					own = string(f.Value)
 				}
 				return false
 			})
-			if own != "" && own != searchexpr.ServiceOf(stream) {
+			if label := ofStream(stream); own != "" && label != "" && own != label {
 				return own
 			}
 		}

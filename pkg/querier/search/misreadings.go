@@ -131,6 +131,7 @@ func (c *check) run() {
 		c.note("Nothing in this time range matches %s. %s", c.alone(), c.explainTerm(c.term, c.test, nil))
 		return
 	}
+	c.checkHiddenField()
 
 	isPort := c.term.Kind == searchexpr.Service && c.test.Number != nil
 	inLines := isField(c.term) && !c.first.labels[c.term.Typed]

@@ -89,6 +89,11 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 	if err := syntax.RefuseFound(expr); err != nil {
 		return nil, err
 	}
+	if q.search != nil && !readsSameLines(expr, stored) {
+		if err := cmp.Or(q.checkUnitsOfRule(ctx, s, interval, expr), q.checkSumsOfRule(ctx, s, interval)); err != nil {
+			return nil, err
+		}
+	}
 
 	// A metric query keeps the layout and the comments that its author gave it.
 	_, op, limit := conditionOf(expr)
@@ -102,6 +107,16 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 	}
 	m.Form = f
 	return m, nil
+}
+
+// readsSameLines reports whether a stored rule has all log queries of an expression, so that the expression is no new
+// rule, but that rule with another threshold or window.
+func readsSameLines(expr syntax.Expr, stored string) bool {
+	old, _ := syntax.Parse(stored)
+	return !slices.ContainsFunc(rangesIn(expr), func(r *syntax.RangeAggregation) bool {
+		isSame := func(other *syntax.RangeAggregation) bool { return other.Query.String() == r.Query.String() }
+		return !slices.ContainsFunc(rangesIn(old), isSame)
+	})
 }
 
 // spelled returns the first of some texts that is an expression, or else prints it.

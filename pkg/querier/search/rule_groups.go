@@ -26,6 +26,8 @@ var (
 	transientValue = regexp.MustCompile(podName + `|[\da-f]{8}|\.[a-z\d]{25}$|\d{4}[-_./]\d\d|^std(out|err)$|` +
 		`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun)\b|\.scope$|\.log[-.]\w|[./]\d+\.log$`)
 	transientHost = regexp.MustCompile(podName)
+	// hostLabels name a machine. logstore push sets the second one by default.
+	hostLabels = []string{"host", "pushed_from"}
 )
 
 // proposeGroups returns the labels that tell the alerts of a form apart, or nil if that is up to its query.
@@ -44,6 +46,8 @@ func (q *Query) proposeGroups(ctx context.Context, s Store, interval model.Inter
 	}
 	names := slices.Clone(searchexpr.ServiceLabels)
 	if silent { // Errors are left to the preview, which reads the same lines.
+		at := slices.Index(names, "host")
+		names = slices.Replace(names, at, at+1, hostLabels...)
 		all, _ := s.LabelNames(ctx, querier.LabelRequest{Matchers: lines.Selection(), Interval: interval})
 		for _, name := range all {
 			if identifier.MatchString(name) && !transientLabel.MatchString(name) && !slices.Contains(names, name) {
@@ -56,7 +60,7 @@ func (q *Query) proposeGroups(ctx context.Context, s Store, interval model.Inter
 	if r.admit(ctx) == nil {
 		counts, err := r.count(lines, slices.Sorted(slices.Values(names))...)
 		if err != nil && silent { // There may be too many streams.
-			counts, _ = r.count(lines, "host", "job", searchexpr.ServiceName)
+			counts, _ = r.count(lines, "host", "job", "pushed_from", searchexpr.ServiceName)
 		}
 		for i := range counts {
 			streams = append(streams, counts[i].Labels)
@@ -98,8 +102,8 @@ func sourcesOf(streams []labels.Labels, names []string) []string {
 		}
 	}
 	for _, name := range names {
-		pattern := transientValue
-		if name == "host" {
+		pattern, isHost := transientValue, slices.Contains(hostLabels, name)
+		if isHost {
 			pattern = transientHost
 		}
 		having := slices.DeleteFunc(slices.Clone(streams), func(s labels.Labels) bool { return !s.Has(name) })
@@ -108,7 +112,7 @@ func sourcesOf(streams []labels.Labels, names []string) []string {
 		more := append(slices.Clip(by), name)
 		mostlyLasts := len(lasting) > 0 && 2*count(lasting, more) >= count(having, more)
 		lasting = slices.DeleteFunc(slices.Clone(streams), isTransient) // A missing label tells a stream apart, too.
-		if mostlyLasts && !slices.Contains(by, name) && (name == "host" || count(lasting, more) > count(lasting, by)) {
+		if mostlyLasts && !slices.Contains(by, name) && (isHost || count(lasting, more) > count(lasting, by)) {
 			by = more
 		}
 	}

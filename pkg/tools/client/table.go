@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -41,7 +42,10 @@ func (c *Client) Table(ctx context.Context, r *Range, lookups bool) (*Table, err
 		Table
 		Streams []Stream `json:"lines"`
 	}
-	err := c.get(ctx, "/logstore/api/v1/search/table", values, &out)
+	warned := map[string]bool{}
+	err := c.OnWarning(func(w string) { warned[w] = true }).get(ctx, "/logstore/api/v1/search/table", values, &out)
+	// The warning of a doubtful table is one of its notes.
+	out.Notes = slices.DeleteFunc(out.Notes, func(note string) bool { return warned[note] })
 	if refused, ok := errors.AsType[*StatusError](err); ok && refused.Status == http.StatusNotFound {
 		return nil, fmt.Errorf("this store cannot run pipes such as stats or sort; write LogQL, or "+
 			"upgrade the store: %w", err)

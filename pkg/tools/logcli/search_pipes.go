@@ -132,5 +132,12 @@ func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text s
 	} else if result.Cut && !q.quiet {
 		io.Notef("stopped at -limit=%d, and there are more results; -limit=0 writes all", r.Limit)
 	}
-	return q.check(found)
+	const doubt = "the figures depend on a unit of durations that looks wrong: state it with duration_unit"
+	switch err := q.check(found); {
+	case !result.Doubtful:
+		return err
+	case q.failIfEmpty: // The exit code 3 would say that the result is known to be empty.
+		return errors.New(doubt)
+	}
+	return cli.Findings(nil, 1, doubt)
 }

@@ -1,0 +1,99 @@
+package search
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// behindLabels has nginx's fields host and port behind labels, and a controller that names the pods of other streams.
+func behindLabels(t *testing.T) *store {
+	s := newStore(t, inBucket)
+	for i := range 20 {
+		s.add(serviceStream("nginx", "app", "nginx", "host", "web-1", "port", "80"),
+			fmt.Sprintf(`{"host":%q,"port":8443,"status":200}`, choose(i%2 == 0, "shop.example", "blog.example")))
+		s.add(serviceStream("api", "app", "api", "pod", fmt.Sprint("api-", i%3)), fmt.Sprintf(`{"pod":"api-%d"}`, i%3))
+	}
+	s.add(serviceStream("cdn"), `{"host":"shop.example"}`)
+	s.add(serviceStream("cdn"), `{"host":"cdn.example"}`)
+	s.add(serviceStream("controller", "pod", "controller-0"), `{"msg":"scheduled","pod":"api-1"}`)
+	return s
+}
+
+func TestNotesNameAHiddenField(t *testing.T) {
+	s := behindLabels(t)
+	for text, want := range map[string]int{
+		"app:nginx host:shop.example":                  1,
+		"host:shop.example":                            1,
+		"app:nginx -host:shop.example":                 1,
+		"app:nginx host:shop.*":                        1,
+		"app:nginx port>1000":                          1,
+		"host:(web-1 OR blog.example)":                 1,
+		"app:nginx | where -host:shop.example":         1,
+		"app:nginx | top host":                         1,
+		"app:nginx | json | stats max(port)":           1,
+		"app:nginx host_extracted:shop.example":        0,
+		"app:nginx | top host_extracted":               0,
+		"app:api | top pod":                            0,
+		"service:cdn | top host":                       0,
+		"host:cdn.example":                             0,
+		"pod:api-1":                                    0,
+		"scheduled -pod:api-1":                         0,
+		"-pod:api-7":                                   0,
+		`app:nginx | label_format host=app | top host`: 0,
+	} {
+		notes := strings.Join(s.notes(text), "\n")
+		assert.Equal(t, want, strings.Count(notes, "_extracted to use"), "%s: %s", text, notes)
+	}
+	assert.Contains(t, s.advise("app:nginx -host:shop.*").Suggestions, "app:nginx -host_extracted:shop.*")
+}
+
+func TestAuditNamesAHiddenField(t *testing.T) {
+	s := behindLabels(t)
+	const nginx, all = `{app="nginx"} `, `{service_name=~".+"} `
+	for query, want := range map[string]bool{
+		nginx + `| json | host="shop.example"`:                                           true,
+		nginx + `|= "rare" | json | status>=500 and host!~"shop.*"`:                      true,
+		nginx + `| json | port>1000`:                                                     true,
+		nginx + `| __search__=~"? status>=500 host:shop.example"`:                        true,
+		all + `| __search__=~"? app:nginx -host:shop.*"`:                                 true,
+		nginx + `| json | host="web-1" | status>=500`:                                    false,
+		nginx + `| json | host!=""`:                                                      false,
+		nginx + `| json | host_extracted="shop.example"`:                                 false,
+		nginx + `| json | label_format host=host_extracted | host="shop.example"`:        false,
+		nginx + `| json | label_format host="{{.host_extracted}}" | host="shop.example"`: false,
+		all + `| __search__=~"? pod:api-1"`:                                              false,
+	} {
+		warnings := strings.Join(s.audit(query).Warnings, "\n")
+		assert.Equal(t, want, strings.Contains(warnings, "_extracted to use"), "%s: %s", query, warnings)
+	}
+}
+
+func TestWordsSkipWhatCarriersAdd(t *testing.T) {
+	for name, opts := range storages {
+		s := newStore(t, opts)
+		for range 50 {
+			s.add(serviceStream("a"), "msg=served", "stream", "stderr")
+			s.add(serviceStream("b"), "msg=served", "log_iostream", "stdout")
+			s.add(serviceStream("c"), "msg=served", "syslog_facility", "daemon")
+		}
+		s.add(serviceStream("a"), "msg=failed err=full", "stream", "stderr")
+		s.add(serviceStream("d"), "msg=served", "stream", "errands")
+		s.add(serviceStream("d"), "msg=served", "target", "stdout")
+		for text, want := range map[string]int{
+			"err": 2, "-err": 151, "out": 1, "daemon": 0, "err OR out OR n:1": 3,
+			"stream:stderr": 51, "log.iostream:stdout": 50, "syslog_facility:daemon": 50,
+		} {
+			assert.Equal(t, fmt.Sprintf("n [[%d]]", want), s.cells(text+" | stats count() as n"), "%s in %s", text, name)
+		}
+	}
+}
+
+func TestSilenceIsWatchedOnTheOnlyMachine(t *testing.T) {
+	s := newStore(t, inMemory)
+	s.add(serviceStream("backup", "pushed_from", "web-1"), "finished")
+	m := s.rule(RuleForm{Query: "finished", When: whenSilent}, "")
+	assert.ElementsMatch(t, []string{serviceName, "pushed_from"}, m.Groups)
+}
