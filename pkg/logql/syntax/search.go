@@ -47,8 +47,8 @@ type Search struct {
 	// Strict makes a term neither true nor false for a duration that is only inferred. It is for rules that destroy
 	// the entries that match, and has no syntax.
 	Strict bool
-	// InRule makes a term neither true nor false if a label or metadata hides a field that gives another answer. An entry
-	// that stays undecided matches, unless Strict is set. It is for ingest rules, and has no syntax.
+	// InRule makes a term neither true nor false if a label or metadata hides a field that gives another answer. An
+	// entry that stays undecided matches, unless Strict is set. It is for ingest rules, and has no syntax.
 	InRule bool
 }
 

@@ -43,8 +43,8 @@ type adviser struct {
 	checkedDurations bool
 	// samples has the results of sampleServices, by their queries.
 	samples map[string][]serviceSample
-	// namedHidden has the labels of which a note says that they hide a field.
-	namedHidden map[string]bool
+	// triedHidden has the terms about hidden fields that explainTerm has looked up.
+	triedHidden map[string]bool
 	// unitDoubt is the first note which says that a unit of durations looks wrong.
 	unitDoubt string
 }
@@ -59,7 +59,7 @@ func (q *Query) newAdviser(
 		parsed:      q,
 		advice:      advice,
 		samples:     map[string][]serviceSample{},
-		namedHidden: map[string]bool{},
+		triedHidden: map[string]bool{},
 	}, cancel
 }
 
@@ -238,9 +238,9 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
 		}
 	}
-	mayBeHidden := isText(test) || len(values) > 0
-	if c := (check{adviser: a, term: t, test: test}); mayBeHidden && works(c.hiddenTerm()) {
-		a.namedHidden[t.Label] = true
+	hidden := (&check{adviser: a, term: t, test: test}).hiddenTerm()
+	a.triedHidden[hidden] = true
+	if mayBeHidden := isText(test) || len(values) > 0; mayBeHidden && works(hidden) {
 		a.suggest(t.NameSpan, t.Label+hiddenSuffix)
 		return hiddenNote(t.Label)
 	}

@@ -12,8 +12,8 @@ import (
 	"logstore/pkg/model"
 )
 
-// This file finds the filters that test a stream label, but are meant for the field that the label hides. Lines are read
-// only if no stream passes the filter. So pod:api-1 stays cheap, and lines that merely name the pod cause no note.
+// This file finds the filters that test a stream label, but are meant for the field that the label hides. Lines are
+// read only if no stream passes the filter. So pod:api-1 stays cheap, and lines that merely name the pod cause no note.
 
 // hiddenSuffix makes the name of a hidden field.
 const hiddenSuffix = "_extracted"
@@ -55,10 +55,10 @@ func (c *check) meansHiddenField(look *lookups) bool {
 		look.hides(c.term.Label, &syntax.Search{Search: alone}, look.query(append(c.others, c.hiddenTerm())...))
 }
 
-// checkHiddenField names the hidden field, unless explainTerm has done so.
+// checkHiddenField names the hidden field, unless explainTerm has looked for it.
 func (c *check) checkHiddenField() {
 	look := c.lookups // A limit may refuse the other reading of a term that is right, so its errors get no note.
-	if !c.namedHidden[c.term.Label] && c.meansHiddenField(&look) {
+	if !c.triedHidden[c.hiddenTerm()] && c.meansHiddenField(&look) {
 		c.note("%s", hiddenNote(c.term.Label))
 		c.suggest(c.term.NameSpan, c.term.Label+hiddenSuffix)
 	}
@@ -85,7 +85,8 @@ func (a *auditor) checkHiddenFields(query *syntax.LogQuery, matchers []*labels.M
 		}
 		for _, t := range syntax.SearchedTerms([]syntax.Stage{stage}) {
 			for i := range min(len(t.Tests), maxChecked) {
-				c := check{adviser: &adviser{parsed: &Query{search: syntax.SearchIn(stage)}}, term: t, test: &t.Tests[i]}
+				c := check{term: t, test: &t.Tests[i]}
+				c.adviser = &adviser{parsed: &Query{search: syntax.SearchIn(stage)}}
 				warnIf(c.meansHiddenField(a.within(linesFor(t.Label))), t.Label)
 			}
 		}

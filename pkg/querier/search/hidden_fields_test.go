@@ -86,7 +86,8 @@ func TestWordsSkipWhatCarriersAdd(t *testing.T) {
 			"err": 2, "-err": 151, "out": 1, "daemon": 0, "err OR out OR n:1": 3,
 			"stream:stderr": 51, "log.iostream:stdout": 50, "syslog_facility:daemon": 50,
 		} {
-			assert.Equal(t, fmt.Sprintf("n [[%d]]", want), s.cells(text+" | stats count() as n"), "%s in %s", text, name)
+			got := s.cells(text + " | stats count() as n")
+			assert.Equal(t, fmt.Sprintf("n [[%d]]", want), got, "%s in %s", text, name)
 		}
 	}
 }

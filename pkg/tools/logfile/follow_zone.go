@@ -6,8 +6,8 @@ import "time"
 // stored hours from now, where no alert sees them. So a Follower compares the lines that it sees being written with its
 // own clock, and adopts the offset of a log whose lines are off by whole quarter hours.
 //
-// The offset moves only the times that are passed on. Readers, ties and positions stay in the assumed zone, so rotations
-// and copies are recognized as without it.
+// The offset moves only the times that are passed on. Readers, ties and positions stay in the assumed zone, so
+// rotations and copies are recognized as without it.
 
 const (
 	// zoneStep divides the offsets of all zones, and zoneTolerance is how far a new line may be from such an offset.
@@ -24,8 +24,8 @@ const (
 type adoptedZone struct {
 	// Offset is in seconds east of UTC.
 	Offset int64 `json:"offset"`
-	// Since is the time of the first line that got the offset. Older lines keep the assumed zone if they are read again,
-	// so that the store discards them as duplicates.
+	// Since is the time of the first line that got the offset. Older lines keep the assumed zone if they are read
+	// again, so that the store discards them as duplicates.
 	Since int64 `json:"since"`
 }
 

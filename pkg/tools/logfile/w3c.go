@@ -38,7 +38,8 @@ func isW3CWithoutDates(lines [][]byte) bool {
 var (
 	// w3cLocal matches a directive that declares local times, such as "#Time Format: Local" of the Windows firewall.
 	w3cLocal  = regexp.MustCompile(`(?i)\blocal[ _-]?time|\btime[ _-]?(format|zone)?:? *local\b`)
-	w3cOffset = regexp.MustCompile(`(?i)^#(?:GMT-Offset:|Time[ -]?zone:|Date:.*:[\d.]+) *(?:UTC|GMT)?([+-]\d\d):?(\d\d)`)
+	w3cOffset = regexp.MustCompile(
+		`(?i)^#(?:GMT-Offset:|Time[ -]?zone:|Date:.*:[\d.]+) *(?:UTC|GMT)?([+-]\d\d):?(\d\d)`)
 )
 
 // w3cZone returns the zone of a W3C log, which is UTC unless its header has another offset. It returns nil for local

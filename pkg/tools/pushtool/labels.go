@@ -16,8 +16,8 @@ const serviceLabel = "service_name"
 // hostLabel names the machine on which the lines were written.
 const hostLabel = "host"
 
-// pushedFromLabel names the machine that has read a file, unless the user sets hostLabel. A label hides the field of its
-// name, and many programs write a field host.
+// pushedFromLabel names the machine that has read a file, unless the user sets hostLabel. A label hides the field of
+// its name, and many programs write a field host.
 const pushedFromLabel = "pushed_from"
 
 // labelsOf returns the labels of a log's stream: those of -label, or else the path of the log and a service that is
