@@ -159,8 +159,9 @@ func runPush(t *testing.T, s *section) []pushStream {
 		w.WriteHeader(http.StatusNoContent)
 	}))
 	defer receiver.Close()
-	run(t, io.Discard, nil,
-		"push", "-addr="+receiver.URL, "-compression=none", "-timezone=UTC", "-label=service_name="+s.service, path)
+	// The record must not depend on the name of this machine.
+	run(t, io.Discard, nil, "push", "-addr="+receiver.URL, "-compression=none", "-timezone=UTC", "-host=",
+		"-label=service_name="+s.service, path)
 	receiver.Close() // It waits for the handlers, which write to streams.
 	return streams
 }
