@@ -135,13 +135,13 @@ func TestFollowLeavesOldLinesOld(t *testing.T) {
 func TestFollowLearnsNoZoneFromAnOutage(t *testing.T) {
 	asService(t, func(s *service) {
 		p := newProgram(s, 0)
-		stop := s.start(noZone, "-batch-lines=1", "-max-backoff=1s", s.logs)
+		stop := s.start(noZone, "-batch-lines=1", s.logs)
 		s.failWith(http.StatusServiceUnavailable)
 		p.log(10, 2*time.Second)
 		time.Sleep(15*time.Minute - 20*time.Second)
 		s.answerWith(nil)
 		p.log(10, logfile.PollInterval)
-		time.Sleep(5 * time.Second)
+		time.Sleep(5 * time.Minute) // The pause before the next attempt is random.
 		_ = stop()
 		require.Empty(s, p.misplaced())
 		require.NotContains(s, s.notes.String(), "new times")
