@@ -20,7 +20,7 @@ func TestDeleteRemovesAbandonedTemp(t *testing.T) {
 		require.NoError(t, b.place(filepath.Join(root, "a", "chunk"), []byte("secret"), func(name, _ string) error {
 			temp = name // The writer is killed before the rename.
 			return nil
-		}))
+		}, false))
 		require.NoError(t, b.Delete(t.Context(), "a/chunk"))
 		require.FileExists(t, temp)
 
