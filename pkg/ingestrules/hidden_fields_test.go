@@ -135,6 +135,19 @@ func TestLevelAndServiceAreNeverUndecided(t *testing.T) {
 	}
 }
 
+func TestLabelCalledServiceCostsNoSecretAndNoLine(t *testing.T) {
+	e := wire.PushEntry{Line: []byte("service=cart user=" + secret)}
+	for search, want := range map[string][2]bool{
+		"service:shop":  {true, true},
+		"service:cart":  {false, true},
+		"-service:cart": {false, true},
+		"service:mail":  {false, false},
+	} {
+		dropped, masked := outcome(t, search, map[string]string{"service": "shop", "service_name": "shop"}, e)
+		assert.Equal(t, want, [2]bool{dropped, masked}, search)
+	}
+}
+
 func TestWordsOfRulesSkipTheStream(t *testing.T) {
 	set := searching(t, Rule{Action: Drop}, "err")
 	assert.NotEmpty(t, stored(set, "served", model.Pair{Name: "log.iostream", Value: "stderr"}))
