@@ -84,6 +84,22 @@ func TestCrashIsAnError(t *testing.T) {
 	}
 }
 
+func TestLevelOfTheTextAndOfThePriority(t *testing.T) {
+	f := newFixture()
+	level := func(priority int, text string) string {
+		_, entry := f.one("<%d>Mar  1 08:15:01 web shop[7]: %s", priority, text)
+		return valueOf(entry.Metadata, "detected_level")
+	}
+	require.Equal(t, "error", level(13, `{"level":50,"msg":"refused"}`))
+	require.Equal(t, "error", level(13, "an error occurred"))
+	require.Equal(t, "debug", level(14, "DEBUG cache hit"))
+	require.Equal(t, "error", level(11, "INFO the disk is gone"))
+	require.Equal(t, "warn", level(12, "retrying after an error"))
+
+	f.limits.DiscoverLogLevels = false
+	require.Equal(t, "notice", level(13, "ERROR refused"))
+}
+
 func TestTimestamps(t *testing.T) {
 	f := newFixture()
 	kept := func(stamp string, age time.Duration) {

@@ -11,7 +11,7 @@ const entries = (line) => Array.from({ length: 20 }, (_, i) => [nano(start + i *
 const write = (service_name, line) => push({ service_name }, entries(line));
 
 for (const [name, { line }] of formats) await write(name, (i) => (i % 2 ? line : line.replace('502', '200')));
-await write('plain', () => 'Completed 502 in 13ms');
+await write('plain', () => 'Completed 502 jobs in 13ms');
 await write('healthy', () => 'GET /cart 200 13ms');
 for (let i = 0; i < 300; i++) await write(`worker${i}`, (n) => `level=info msg=done took=${n}ms`);
 

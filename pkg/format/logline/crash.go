@@ -16,42 +16,39 @@ const (
 	maxSource = 96
 )
 
-// The line breaks of plain text, and of the text in a JSON string.
-var (
-	lineBreak        = []byte("\n")
-	escapedLineBreak = []byte(`\n`)
-)
+var lineBreak = []byte("\n")
 
 // nodeTrailer ends the report of Node.js, whatever was thrown. A line by itself could also be a program's greeting.
 var nodeTrailer = []byte("Node.js v")
 
 // IsCrash reports whether a message is a runtime's report of a crash, or the line that announces one.
-func IsCrash(message []byte) bool { return isCrash(message, lineBreak) }
+func IsCrash(message []byte) bool { return isCrash(message, ofWords) }
 
 // hasCrash is IsCrash for a line whose header ends at start. The first words of a report may look like fields of a
 // header, as a class and a code in brackets do. So the report may also begin directly after the time.
-func hasCrash(line []byte, timeEnd, start int) bool {
+func hasCrash(line []byte, timeEnd, start int, words func([]byte) Level) bool {
 	after := func(header int) []byte {
 		if header > 0 && (at(line, header) == ' ' || at(line, header) == '\t') {
 			header++
 		}
 		return line[header:]
 	}
-	return IsCrash(after(start)) || timeEnd < start && beginsCrash(after(timeEnd))
+	return isCrash(after(start), words) || timeEnd < start && beginsCrash(after(timeEnd))
 }
 
-func isCrash(message, separator []byte) bool {
-	first, rest, more := bytes.Cut(message, separator)
+// isCrash is IsCrash with the function that finds the level of a first line by its words.
+func isCrash(message []byte, words func([]byte) Level) bool {
+	first, rest, more := bytes.Cut(message, lineBreak)
 	if beginsCrash(skipSource(first)) {
 		return true
 	}
 
 	for more {
 		var line []byte
-		line, rest, more = bytes.Cut(rest, separator)
+		line, rest, more = bytes.Cut(rest, lineBreak)
 		if beginsCrash(line) || bytes.HasPrefix(line, nodeTrailer) {
 			// Node.js quotes the source before the exception. But a logger's message with a trace keeps its level.
-			return ofWords(first) == NoLevel
+			return words(first) == NoLevel
 		}
 	}
 	return false
@@ -60,18 +57,23 @@ func isCrash(message, separator []byte) bool {
 // skipSource removes the prefixes that are no header by themselves: "web-1  | " of Docker Compose and process managers,
 // "[pod/web/app] " of kubectl, and the uptime of the kernel.
 func skipSource(line []byte) []byte {
-	if bytes.IndexByte(line[:min(len(line), maxSource)], '|') >= 0 {
-		name := skipColors(line, 0)
-		if bar := skipBlanks(line, wordEnd(line, name)); at(line, name) > ' ' && at(line, bar) == '|' {
-			line = bytes.TrimPrefix(line[skipColors(line, bar+1):], []byte{' '})
-		}
-	}
+	line = skipContainerName(line)
 	for at(line, 0) == '[' {
 		end := closingBracket(line, 0)
 		if end < 0 || at(line, end+1) != ' ' {
 			break
 		}
 		line = line[end+2:]
+	}
+	return line
+}
+
+func skipContainerName(line []byte) []byte {
+	if bytes.IndexByte(line[:min(len(line), maxSource)], '|') >= 0 {
+		name := skipColors(line, 0)
+		if bar := skipBlanks(line, wordEnd(line, name)); at(line, name) > ' ' && at(line, bar) == '|' {
+			return bytes.TrimPrefix(line[skipColors(line, bar+1):], []byte{' '})
+		}
 	}
 	return line
 }

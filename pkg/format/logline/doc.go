@@ -5,7 +5,7 @@
 //	where does the message begin?  Parse
 //	which fields has the line?     Reader.Fields, Reader.Lookup, Assigned
 //	which of them can be clicked?  Reader.Offers
-//	which level has the entry?     Detector, LevelOfName, Level.Class
+//	which level has the entry?     Detector, whose order is in evidence.go; LevelOfName, Level.Class
 //	does it report a crash?        IsCrash, ReportLineOf
 //	is it a part of a trace?       IsFrame, IsCause
 //	which request has the line?    Reader.Request, RequestFields

@@ -121,10 +121,9 @@ func integerAtEnd(rest []byte) Latency {
 func durationInPhrase(line []byte) Latency {
 	const reach = 1000
 	line, _, _ = bytes.Cut(line[:min(len(line), reach)], []byte{'\n'})
-	for i, lead := range [...]string{"duration: ", "Completed ", "Sent "} {
-		before, rest, ok := bytes.Cut(line, []byte(lead))
-		before = bytes.TrimRight(before, ` "`)
-		if last := at(before, len(before)-1); !ok || isLower(last) || last == '=' || last == '_' {
+	for i, lead := range [...]string{"duration: ", railsLead, phoenixLead} {
+		rest := afterLead(line, lead)
+		if rest == nil {
 			continue
 		}
 		if i > 0 {
@@ -149,4 +148,14 @@ func durationInPhrase(line []byte) Latency {
 		}
 	}
 	return Latency{}
+}
+
+// afterLead returns the text after the first words of a phrase, or nil if these do not begin a message.
+func afterLead(line []byte, lead string) []byte {
+	before, rest, _ := bytes.Cut(line, []byte(lead))
+	before = bytes.TrimRight(before, ` "`)
+	if last := at(before, len(before)-1); isLower(last) || last == '=' || last == '_' {
+		return nil
+	}
+	return rest
 }

@@ -67,15 +67,16 @@ func TestLevelsThatShippersCopy(t *testing.T) {
 			{"40", `{"level":40,"msg":"no error"}`},
 			{"30", `{"level":30,"msg":"no error"}`},
 			{"I", "no error"},
-			{"3", "third floor"},
+			{"3", "Failed to start backup.service"},
+			{"8", "eighth floor"},
 		} {
 			s.add(serviceStream("a", "level", entry[0]), entry[1], detectedLevel, entry[0])
 		}
 		s.assertFinds(t, map[string]string{
-			`level>=error`:  "[0 1 2 3 4]",
+			`level>=error`:  "[0 1 2 3 4 8]",
 			`level:warn`:    "[5]",
 			`level<warn`:    "[6 7]",
-			`level:unknown`: "[8]",
+			`level:unknown`: "[9]",
 			`level:40`:      "[3 5]",
 		})
 	}

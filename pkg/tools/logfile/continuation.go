@@ -65,7 +65,7 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 	if beginsTrace || r.report.awaitsFrames {
 		return false
 	}
-	levelOf := logline.DefaultDetector.OfLine
+	levelOf := logline.ApparentLevel
 	isOfTrace := logline.IsFrame(line) || r.report.begun && logline.IsCause(line)
 	if !levelOf(line).IsError() || isOfTrace || goFunction.Match(line) {
 		return false

@@ -155,7 +155,7 @@ func (p *report) mayEndWithClass(entry []byte) bool {
 // levelOfEntry returns the level of an entry's first line.
 func levelOfEntry(entry []byte) logline.Level {
 	first, _, _ := bytes.Cut(entry, []byte{'\n'})
-	return logline.DefaultDetector.OfLine(first)
+	return logline.ApparentLevel(first)
 }
 
 func beginsWithBlank(line []byte) bool { return hasPrefix(line, " ") || hasPrefix(line, "\t") }

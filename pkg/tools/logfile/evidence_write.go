@@ -50,7 +50,7 @@ func isMessageOf(header, line []byte) bool {
 	if !isEmpty || isClass(logline.ReportLineOf(line)) {
 		return false
 	}
-	return !toolPrefix.Match(line) || !logline.DefaultDetector.OfLine(line).IsError()
+	return !toolPrefix.Match(line) || !logline.ApparentLevel(line).IsError()
 }
 
 // statedLevel returns the level in the first two words, as in "pg_dump: error: no server". A line that has such a word
@@ -58,7 +58,7 @@ func isMessageOf(header, line []byte) bool {
 func (l *sourceLine) statedLevel() logline.Level {
 	first, rest, _ := bytes.Cut(l.text, []byte{' '})
 	second, _, _ := bytes.Cut(rest, []byte{' '})
-	return logline.DefaultDetector.OfLine(l.text[:min(len(first)+1+len(second), len(l.text))])
+	return logline.ApparentLevel(l.text[:min(len(first)+1+len(second), len(l.text))])
 }
 
 // remark matches a line that one pair of brackets encloses, such as "[SQL: …]" below an exception of SQLAlchemy, or

@@ -141,9 +141,9 @@ func (j *joiner) pop() Entry {
 				j.joined++
 			}
 		}
-		if first.ofJournal {
-			raiseLevel(&e)
-		}
+	}
+	if first.ofJournal {
+		settleLevel(&e)
 	}
 
 	j.remove(s, n)

@@ -79,12 +79,12 @@ func (j journalEntry) describe(e *Entry) {
 	e.partial = j.take("CONTAINER_PARTIAL_MESSAGE") == "true"
 	e.partialID = j.take("CONTAINER_PARTIAL_ID")
 	e.hasOwnPriority = j["PRIORITY"] != "" && j.hasOwnPriority()
-	e.Metadata = j.metadata(e.Text)
+	e.Metadata = j.metadata()
 }
 
-// metadata consumes the fields, and returns the metadata of the entry with a message.
-func (j journalEntry) metadata(message []byte) []model.Pair {
-	level, stream := j.takeLevel(message)
+// metadata consumes the fields, and returns the metadata of the entry.
+func (j journalEntry) metadata() []model.Pair {
+	level, stream := j.takePriority()
 	unit, userUnit := j.takeUnits()
 	var image string
 	if j["CONTAINER_NAME"] != "" {
@@ -106,44 +106,29 @@ func (j journalEntry) metadata(message []byte) []model.Pair {
 	return slices.DeleteFunc(pairs, func(p model.Pair) bool { return p.Value == "" })
 }
 
-// The priorities that a line gets if a program has only printed it.
-const (
-	errPriority  = "3"
-	infoPriority = "6"
-)
-
-// hasOwnPriority reports whether the sender has chosen the priority. systemd gives info to all that a service prints.
-// Docker and Podman give info to stdout and err to stderr, where many programs write their whole log.
+// hasOwnPriority reports whether the sender has chosen the priority.
 func (j journalEntry) hasOwnPriority() bool {
-	priority := j["PRIORITY"]
-	if j["CONTAINER_NAME"] != "" {
-		return priority != errPriority && priority != infoPriority
-	}
-	return j["_TRANSPORT"] != "stdout" || priority != infoPriority
+	n, _ := strconv.Atoi(j["PRIORITY"])
+	isPrinted := j["_TRANSPORT"] == "stdout"
+	return logline.JournalPriority(logline.LevelOfSeverity(n), isPrinted, j["CONTAINER_NAME"] != "").IsChosen
 }
 
-// takeLevel returns the level of the entry, and the stream if a container has printed it. A priority outranks the level
-// of the message only if the sender has chosen it.
-func (j journalEntry) takeLevel(message []byte) (level, stream string) {
+// takePriority returns the name of the entry's priority, and the stream if a container has printed it. settleLevel
+// makes a level of that priority once the entry is joined.
+func (j journalEntry) takePriority() (level, stream string) {
 	isChosen := j.hasOwnPriority()
-	priority := j.take("PRIORITY")
-	level = priority
-	if n, err := strconv.Atoi(priority); err == nil {
-		level = cmp.Or(logline.LevelOfSeverity(n).String(), priority)
+	level = j.take("PRIORITY")
+	if n, err := strconv.Atoi(level); err == nil {
+		level = cmp.Or(logline.LevelOfSeverity(n).String(), level)
 	}
 
 	switch {
-	case isChosen:
+	case isChosen || j["CONTAINER_NAME"] == "":
 		return level, ""
-	case priority == errPriority:
-		level, stream = "", "stderr"
-	case j["CONTAINER_NAME"] != "":
-		stream = "stdout"
+	case level == logline.Error.String():
+		return "", "stderr"
 	}
-	if own := logline.DefaultDetector.OfLine(message); own != logline.Unknown {
-		level = own.String()
-	}
-	return level, stream
+	return level, "stdout"
 }
 
 // takeUnits returns the units that the entry is about, or else those of its sender. As in journalctl --unit, only a

@@ -45,8 +45,11 @@ func TestJournalFields(t *testing.T) {
 	for name, c := range map[string][2]string{
 		"printed error":      {"_TRANSPORT=stdout PRIORITY=6 MESSAGE=level=error", "level:error"},
 		"printed text":       {"_TRANSPORT=stdout PRIORITY=6 MESSAGE=a", "level:info"},
-		"printed prefix":     {"_TRANSPORT=stdout PRIORITY=4 MESSAGE=level=error", "level:warn"},
-		"chosen priority":    {"_TRANSPORT=journal PRIORITY=6 MESSAGE=level=error", "level:info"},
+		"printed prefix":     {"_TRANSPORT=stdout PRIORITY=4 MESSAGE=level=info", "level:warn"},
+		"printed word":       {"_TRANSPORT=stdout PRIORITY=6 MESSAGE=an,error", "level:error"},
+		"chosen over a word": {"_TRANSPORT=journal PRIORITY=6 MESSAGE=an,error", "level:info"},
+		"stated on stderr":   {"CONTAINER_NAME=c PRIORITY=3 MESSAGE=lvl=info", "container:c level:info stream:stderr"},
+		"chosen priority":    {"_TRANSPORT=journal PRIORITY=6 MESSAGE=level=error", "level:error"},
 		"container's stdout": {"CONTAINER_NAME=c PRIORITY=6 MESSAGE=lvl=warn", "container:c level:warn stream:stdout"},
 		"container's stderr": {"CONTAINER_NAME=c PRIORITY=3 MESSAGE=a", "container:c stream:stderr"},
 		"about a unit":       {"_SYSTEMD_UNIT=init.scope UNIT=a.service MESSAGE=a", "unit:a.service"},

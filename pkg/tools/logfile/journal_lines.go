@@ -32,7 +32,10 @@ func (j *joiner) addOfJournal(e *Entry) {
 
 // hasHigherPriority reports whether the sender has made an entry an error, but not the entry before it.
 func hasHigherPriority(e, before *Entry) bool {
-	return priorityOf(e).IsError() && !priorityOf(before).IsError() && !logline.DefaultDetector.OfLine(e.Text).IsError()
+	if !priorityOf(e).IsError() || priorityOf(before).IsError() || logline.ApparentLevel(e.Text).IsError() {
+		return false
+	}
+	return before.hasOwnPriority || !logline.ApparentLevel(before.Text).IsError()
 }
 
 func priorityOf(e *Entry) logline.Level {
@@ -42,20 +45,18 @@ func priorityOf(e *Entry) logline.Level {
 	return logline.NoLevel
 }
 
-// raiseLevel gives a joined entry the level of its text, if its first line had only the priority info. A later line
-// may name the crash, or have the level.
-func raiseLevel(e *Entry) {
-	if priorityOf(e) != logline.Info {
+// settleLevel replaces the priority of a complete entry by its level. The store detects the level of an entry that has
+// come without a priority.
+func settleLevel(e *Entry) {
+	priority := logline.Priority{Level: priorityOf(e), IsChosen: e.hasOwnPriority}
+	if priority.Level == logline.NoLevel && !slices.Contains(e.Metadata, model.Pair{Name: "stream", Value: "stderr"}) {
 		return
 	}
-	if level := logline.DefaultDetector.OfLine(e.Text); level == logline.Warn || level.IsError() {
-		setLevel(e, level)
+	level := logline.DefaultDetector.OfCarried(e.Text, priority)
+	if level != priority.Level && level != logline.Unknown {
+		e.Metadata = slices.DeleteFunc(slices.Clone(e.Metadata), isLevel)
+		e.Metadata = append(e.Metadata, model.Pair{Name: "level", Value: level.String()})
 	}
-}
-
-func setLevel(e *Entry, level logline.Level) {
-	e.Metadata = slices.DeleteFunc(slices.Clone(e.Metadata), isLevel)
-	e.Metadata = append(e.Metadata, model.Pair{Name: "level", Value: level.String()})
 }
 
 func isLevel(p model.Pair) bool { return p.Name == "level" }

@@ -23,7 +23,7 @@ func TestJournalJoinsTheLinesOfACrash(t *testing.T) {
 			for line := range strings.SplitSeq(text, "\n") {
 				number++
 				fields := journalEntry{"_PID": pid, "_TRANSPORT": "stdout", "PRIORITY": "6"}
-				e := Entry{Time: time.Now().UnixNano(), Text: []byte(line), Metadata: fields.metadata([]byte(line))}
+				e := Entry{Time: time.Now().UnixNano(), Text: []byte(line), Metadata: fields.metadata()}
 				files := map[string]JournalFilePosition{"a": {Number: number}}
 				j.updates <- journalUpdate{entry: &FollowedEntry{Entry: e}, files: files}
 			}

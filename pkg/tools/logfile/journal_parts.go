@@ -3,8 +3,6 @@ package logfile
 import (
 	"slices"
 	"time"
-
-	"logstore/pkg/format/logline"
 )
 
 // Docker and Podman cut a long line into several entries of the journal, and mark all but the last one as partial. The
@@ -55,9 +53,6 @@ func (j *joiner) endPartial(i int) {
 	line := j.partial[i]
 	j.partial = slices.Delete(j.partial, i, i+1)
 	line.parse()
-	if level := line.level(); level != logline.Unknown && !line.hasOwnPriority {
-		setLevel(&line.Entry, level)
-	}
 	j.placeLine(line)
 	j.oldest = evidence{}
 }

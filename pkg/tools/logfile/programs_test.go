@@ -134,18 +134,18 @@ func TestPrograms(t *testing.T) {
 			"plain":     {merged: 530, split: 10, hidden: 15, invented: 9},
 			"container": {merged: 73, split: 78, hidden: 3, invented: 5},
 			"kubectl":   {merged: 87, split: 77, hidden: 3, invented: 5},
-			"Compose":   {merged: 99, split: 82, hidden: 6, invented: 8},
+			"Compose":   {merged: 99, split: 82, hidden: 3, invented: 7},
 		},
 		"servers": {
-			"plain":     {merged: 36, split: 1, hidden: 5, invented: 5},
-			"container": {split: 10, hidden: 5, invented: 9},
-			"kubectl":   {split: 10, hidden: 5, invented: 12},
-			"Compose":   {merged: 1, split: 14, hidden: 9, invented: 20},
+			"plain":     {merged: 36, split: 1, hidden: 1, invented: 5},
+			"container": {split: 10, hidden: 1, invented: 9},
+			"kubectl":   {split: 10, hidden: 1, invented: 12},
+			"Compose":   {merged: 1, split: 14, hidden: 1, invented: 17},
 		},
 		"held-out": {
 			"plain":     {merged: 276, split: 6, hidden: 5, invented: 7},
 			"container": {split: 36, hidden: 3, invented: 1},
-			"Compose":   {merged: 1, split: 41, hidden: 4, invented: 6},
+			"Compose":   {merged: 1, split: 41, hidden: 3, invented: 5},
 		},
 	}
 	formats := []struct {

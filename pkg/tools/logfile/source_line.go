@@ -101,7 +101,7 @@ func (l *sourceLine) indent() int {
 
 func (l *sourceLine) trimmed() []byte { return l.text[l.blanks:] }
 
-func (l *sourceLine) level() logline.Level { return logline.DefaultDetector.OfLine(l.text) }
+func (l *sourceLine) level() logline.Level { return logline.ApparentLevel(l.text) }
 
 func (l *sourceLine) isWarningOrError() bool {
 	level := l.level()

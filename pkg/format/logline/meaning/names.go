@@ -51,14 +51,9 @@ var conventions = map[string]naming{
 	"trace_id":             {role: roleTraceID},
 }
 
-// messageNames are the names of messages, the best first.
-var messageNames = []string{
-	"msg", "message", "_message", "Message", "MESSAGE", "_msg", "msg_", "log", "event", "short_message", "textPayload",
-	"text", "body",
-}
-
 // PatternKeys returns the keys whose values are mined for patterns unless a tenant has others. They are the default of
-// a setting of Loki. Unlike messageNames they have no order, so they lack the names that often hold something else.
+// a setting of Loki. Unlike logline.MessageNames they have no order, so they lack the names that often hold something
+// else.
 func PatternKeys() []string { return []string{"log", "message", "msg", "msg_", "_msg", "content"} }
 
 // background matches the bookkeeping of OTLP, and the attributes that the conventions give to resources and scopes. It
@@ -91,7 +86,7 @@ func namingOf(name string) naming {
 	if known, ok := conventions[name]; ok {
 		return known
 	}
-	if i := slices.Index(messageNames, name); i >= 0 {
+	if i := slices.Index(logline.MessageNames, name); i >= 0 {
 		return naming{role: roleMessage, rank: i}
 	}
 	// The attributes of a Kubernetes event say what happened, unlike the others with their prefix.

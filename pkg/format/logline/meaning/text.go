@@ -94,7 +94,7 @@ func (e *Entry) Title() string {
 		message, target = target, ""
 	case onlyFields && target+e.Exception.Head()+e.Error.Name != "":
 		message = ""
-	case request.Path != "" && strings.Contains(message, request.Path):
+	case (request.Path != "" || request.InText) && strings.Contains(message, request.Path):
 		target = ""
 		if request.InText && !strings.Contains(message, request.Status) {
 			target = request.Status // Gin writes the status among the fields of its header.
