@@ -187,6 +187,8 @@ type streamLevels struct {
 	TenantLevels
 	// ofLabels is the level that the labels of the stream give to all its entries, or empty.
 	ofLabels string
+	// ofLine is the level that a column gives to the line of the current entry, or empty.
+	ofLine string
 	// pairs is scratch memory for the metadata of an entry.
 	pairs []model.Pair
 }
@@ -207,14 +209,13 @@ func (s *streamLevels) detects(ts int64, meta []model.Pair) bool {
 // apply returns the metadata that the stages see, which is valid until the next call. If columns replace the line, the
 // only pair may be that of skipindex.LineLevels.
 func (s *streamLevels) apply(ts int64, line []byte, meta []model.Pair) []model.Pair {
-	ofLine := metadataValue(meta, skipindex.LineLevels)
-	if ofLine != "" {
+	if s.ofLine = lineLevel(meta); s.ofLine != "" {
 		meta = nil
 	}
 
 	switch {
 	case s.detects(ts, meta):
-		level := cmp.Or(s.ofLabels, s.Detector.OfMetadata(meta), ofLine)
+		level := cmp.Or(s.ofLabels, s.Detector.OfMetadata(meta), s.ofLine)
 		if level == "" {
 			level = s.Detector.OfLine(line).String()
 		}

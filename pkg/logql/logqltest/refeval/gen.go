@@ -113,6 +113,9 @@ func (r Random) Entries(n int, begin int64, span time.Duration) []Entry {
 		if r.searches && m["level"] != "" && i%2 == 1 {
 			m["level"] = copiedLevels[m["level"]]
 		}
+		if r.searches && i%4 == 2 {
+			m["unit"], m["level"] = "shop.service", "info"
+		}
 		if r.searches && r.isTimed() && i%3 == 1 {
 			m["duration_unit"] = "s"
 			if i > 1 {

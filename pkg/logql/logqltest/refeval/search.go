@@ -154,7 +154,8 @@ func (l *Line) requestInMetadata(part logline.Part) *logline.RequestFields {
 	return fields
 }
 
-// levels returns the level of the entry. A response of 5xx is an error besides, and its level is never unknown.
+// levels returns the level of the entry. A response of 5xx is an error besides, and its level is never unknown. So
+// is a line that is an error by itself, if its stream has the journal's default priority.
 func (l *Line) levels() []found {
 	d, e := logline.DefaultDetector, l.entry
 	level := cmp.Or(e.Stream.Get(logline.DetectedLevel), l.metadata(logline.DetectedLevel),
@@ -164,6 +165,8 @@ func (l *Line) levels() []found {
 	inLine, _ := new(logline.Reader).Request([]byte(l.Text), logline.Status)
 	inMetadata, _ := l.requestInMetadata(logline.Status).Request()
 	failed := cmp.Or(inLine.Status, inMetadata.Status)/100 == 5
+	isOfJournal := e.Stream.Has("unit") && logline.IsDefaultPriority(e.Stream.Get("level"))
+	failed = failed || isOfJournal && d.OfLine([]byte(l.Text)).IsError()
 	switch {
 	case !failed || logline.LevelOfName([]byte(level)).IsError():
 		return nonEmpty(level)
