@@ -201,8 +201,14 @@ func TestStatusesWithoutAMethod(t *testing.T) {
 		}
 	}
 
+	const balanced = `https 2026-03-17T14:05:12.320345Z app/shop/50dc 10.0.0.7:41002 10.2.0.9:8080 0.001 -1 -1 504 - ` +
+		`74 202 "POST https://shop.example:443/checkout HTTP/1.1" "curl/8.5.0"`
+	quoted := `[09-Jan-2027 08:15:02] WARNING: [pool www] child 7 said into stderr: "NOTICE: PHP message: ` + balanced
+	request, _ := new(Reader).Request([]byte(`{"log":`+strconv.Quote(quoted+`"`)+`}`), Status)
+	assert.Equal(t, 504, request.Status)
+
 	_, ok := new(Reader).Request([]byte(`{"level":"info","msg":"method=GET path=/cart status=502"}`), Status)
 	assert.False(t, ok, "a line with a level of its own is no wrapper")
-	request, _ := new(Reader).Request([]byte(common+`"-" 408 0 "-" "curl/8"`), Parts)
+	request, _ = new(Reader).Request([]byte(common+`"-" 408 0 "-" "curl/8"`), Parts)
 	assert.Equal(t, "192.0.2.7 curl/8", fmt.Sprintf("%s %s", request.Client, request.UserAgent))
 }
