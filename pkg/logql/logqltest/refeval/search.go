@@ -37,7 +37,9 @@ func (l *Line) matches(n *searchexpr.Node) bool {
 func (l *Line) hasWord(word searchexpr.Word, isID bool) bool {
 	texts := []string{l.Text, string(logline.AppendDecoded(nil, []byte(l.Text)))}
 	for _, pair := range l.entry.Metadata {
-		if skipindex.IsAttribute(pair.Name) {
+		isOutput := slices.Contains([]string{"stream", "log_iostream", "log.iostream"}, pair.Name) &&
+			slices.Contains([]string{"stdout", "stderr"}, pair.Value)
+		if skipindex.IsAttribute(pair.Name) && !isOutput && pair.Name != "syslog_facility" {
 			texts = append(texts, pair.Value)
 		}
 	}
