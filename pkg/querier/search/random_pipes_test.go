@@ -134,6 +134,9 @@ func (a *analyst) numbers(lines []int, field string) (out []float64) {
 	return out
 }
 
+// refusedSum is the figure of a sum over lines that have several numbers in an array.
+const refusedSum = -math.MaxFloat64
+
 func (a *analyst) column() (string, func(lines []int) float64) {
 	field, condition := a.numericField(), a.terms()
 	matches := a.listed(condition)
@@ -143,6 +146,7 @@ func (a *analyst) column() (string, func(lines []int) float64) {
 	matching := func(lines []int) []int {
 		return slices.DeleteFunc(slices.Clone(lines), func(i int) bool { return !slices.Contains(matches, i) })
 	}
+	hasArray := func(i int) bool { return len(a.records[i].numbers[field]) > 1 }
 	name := a.pick("count", "share", "count_uniq", "first_seen", "last_seen",
 		"sum", "avg", "min", "max", "median", "p95")
 	argument, ok := map[string]string{
@@ -176,6 +180,8 @@ func (a *analyst) column() (string, func(lines []int) float64) {
 			return float64(a.first/1e9) + float64(slices.Max(lines))
 		case len(values) == 0:
 			return math.NaN()
+		case name == "sum" && slices.ContainsFunc(lines, hasArray):
+			return refusedSum
 		case name == "sum":
 			return sum
 		case name == "avg":
@@ -198,7 +204,8 @@ func (a *analyst) checkStats() {
 	if len(by) == 0 {
 		groups[""] = nil
 	}
-	for _, i := range a.listed(terms) {
+	lines := a.listed(terms)
+	for _, i := range lines {
 		key := ""
 		for _, field := range by {
 			key += a.value(i, field) + "\x00"
@@ -222,6 +229,11 @@ func (a *analyst) checkStats() {
 	}
 	text := terms + " | stats " + strings.Join(columns, ", ") + choose(len(by) > 0, " by "+strings.Join(by, ","), "")
 
+	if slices.ContainsFunc(figures, func(figure func([]int) float64) bool { return figure(lines) == refusedSum }) {
+		_, _, err := a.piped(a.querier, text+steps)
+		require.ErrorContains(a.t, err, "cannot sum", text)
+		return
+	}
 	got := a.table(text + steps)
 	require.Len(a.t, got.Rows, len(keys), text)
 	for k, row := range got.Rows {
