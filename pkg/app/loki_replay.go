@@ -80,7 +80,8 @@ func (a *App) indexLokiChunks(ctx context.Context, files *fsck.LokiWAL, bucket f
 			return err
 		}
 		if !isReplaced {
-			entries = append(entries, schema.IndexEntry{Ref: c.ChunkRef, Labels: c.Labels, KB: c.KB, Entries: c.Entries})
+			entry := schema.IndexEntry{Ref: c.ChunkRef, Labels: c.Labels, KB: c.KB, Entries: c.Entries}
+			entries = append(entries, entry)
 		}
 	}
 	if err := a.store.PutIndex(ctx, entries); err != nil {

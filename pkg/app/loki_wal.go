@@ -81,7 +81,8 @@ func (a *App) replayLokiWALs(ctx context.Context, logs []unreadLokiWAL) {
 		for i, w := range logs {
 			isPresent := w.isPresent()
 			if isPresent && w.pending != nil {
-				if w.pending = a.replayLokiWAL(ctx, w.LokiWAL); ctx.Err() != nil {
+				w.pending = a.replayLokiWAL(ctx, w.LokiWAL)
+				if ctx.Err() != nil {
 					return
 				}
 				if w.pending != nil {
