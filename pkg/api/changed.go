@@ -39,6 +39,8 @@ func (a *API) changed(w http.ResponseWriter, r *http.Request) error {
 	begun := false
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
+	send, end := a.inParts(w)
+	defer end()
 	emit := func(v any) error {
 		if err := completeness.Refusal(r.Context()); err != nil {
 			return err
@@ -48,11 +50,7 @@ func (a *API) changed(w http.ResponseWriter, r *http.Request) error {
 			w.Header().Set("Content-Type", "application/x-ndjson")
 			w.Header().Set("X-Content-Type-Options", "nosniff")
 		}
-		if err := enc.Encode(v); err != nil {
-			return err
-		}
-		_ = http.NewResponseController(w).Flush() // without flushing it is sent at the end
-		return nil
+		return send(func() error { return enc.Encode(v) })
 	}
 	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) error {
 		return logdiff.Compare(querier.WithInternalQueries(ctx, req.Query), a.deps.Querier, req, emit)

@@ -23,6 +23,19 @@ func (a *API) withDeadlines(h handlerFunc) handlerFunc {
 	}
 }
 
+// inParts returns a function that sends a part of an answer, and one to call after the last part. Each part has the
+// whole write time-out, and the work between two parts does not count.
+func (a *API) inParts(w http.ResponseWriter) (send func(write func() error) error, end func()) {
+	restart := a.suspendWriteTimeout(w)
+	return func(write func() error) error {
+		restart()
+		defer a.suspendWriteTimeout(w)
+		err := write()
+		_ = http.NewResponseController(w).Flush() // Without flushing it is sent at the end.
+		return err
+	}, restart
+}
+
 // suspendWriteTimeout stops the server's write time-out until restart is called. When that time-out expires, HTTP/2
 // resets the stream with INTERNAL_ERROR, which gRPC clients do not retry.
 func (a *API) suspendWriteTimeout(w http.ResponseWriter) (restart func()) {

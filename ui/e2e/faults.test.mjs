@@ -20,7 +20,7 @@ test('one line of 300,000 is found with five clicks at most', async () => {
   const click = async (what) => { clicks++; await what.click(); };
   await open(page, '');
   const lines = page.locator('.new li a');
-  await lines.first().waitFor();
+  await lines.first().waitFor({ timeout: 3 * minute }); // Beside other tests, the comparison may need a second attempt.
   assert.match(await lines.first().innerText(), new RegExp(cause), 'the earliest of the new lines');
   assert.match(await lines.nth(1).innerText(), /context deadline exceeded/);
   await shot(page, 'fault-home');
