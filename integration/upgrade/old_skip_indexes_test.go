@@ -41,7 +41,9 @@ func TestReleasedOldSkipIndexes(t *testing.T) {
 			t.Parallel()
 			s := old.open(t)
 			s.stop()
-			s.start("COMPACT=1s")
+			// A build must end within a pass, whose time is the interval, and at least a minute. On a busy machine
+			// the largest chunk of 0.3.0 takes longer than that minute.
+			s.start("COMPACT=5m")
 			old.awaitRebuild(s)
 			s.stop()
 			s.startWithoutBuilds() // A new process has no cached answers.
