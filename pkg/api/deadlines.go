@@ -29,9 +29,9 @@ func (a *API) inParts(w http.ResponseWriter) (send func(write func() error) erro
 	restart := a.suspendWriteTimeout(w)
 	return func(write func() error) error {
 		restart()
-		defer a.suspendWriteTimeout(w)
 		err := write()
 		_ = http.NewResponseController(w).Flush() // Without flushing it is sent at the end.
+		a.suspendWriteTimeout(w)
 		return err
 	}, restart
 }
