@@ -72,6 +72,7 @@ func (a *analyst) searchWithWhere() string {
 	var columns []string
 	for i := range 1 + a.IntN(3) {
 		text, _ := a.column()
+		text = strings.Replace(text, "sum(items.", "max(items.", 1) // A sum over an array is refused.
 		text = a.pick(text, text, text, text, text, "count()", "count(user)", "avg(@duration)")
 		columns = append(columns, fmt.Sprint(text, " as c", i))
 	}
