@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -31,9 +32,10 @@ func newProgram(s *service, ahead time.Duration) *program {
 	return &program{service: s, file: "a.log", ahead: ahead, layout: time.DateTime}
 }
 
-// log writes some lines, and pauses after each.
+// log writes some lines, and pauses after each. Without a pause, the follower sees them all at once.
 func (p *program) log(lines int, pause time.Duration) {
 	for range lines {
+		synctest.Wait() // A poll that is due at this instant would race with the write.
 		p.write(p.file, fmt.Sprintf("%s INFO line %d\n", time.Now().Add(p.ahead).Format(p.layout), len(p.written)))
 		p.written = append(p.written, time.Now())
 		time.Sleep(pause)
