@@ -36,7 +36,7 @@ func (a *App) newQuerier() error {
 	}
 	pool := cpupool.New(runtime.GOMAXPROCS(0))
 	a.cpu = pool
-	a.hidden = querier.NewDeletePreview(fanout.Union(slices.Clone(read)...), pool, a.logger)
+	a.hidden = querier.NewDeletePreview(fanout.Union(slices.Clone(read)...), a.requests.Levels, pool, a.logger)
 	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.sourcesReady} // writes of the replay are not counted
 	written.Readable, written.Index, written.MissedUploads = a.ring.Readable, a.shipper, a.store.SkipIndexes().ListAgain
 	if a.writes() {
@@ -64,7 +64,8 @@ func (a *App) newQuerier() error {
 		PeerSizes: a.peerSizes,
 		Sources:   a.hideDeleted(read), Limits: a.limits, Logger: logger, Registerer: a.registry,
 		Changes: a.cacheVersions(written), Surveys: surveys, Generation: a.requests.Generation,
-		Horizon: a.notices.Horizon,
+		Horizon:      a.notices.Horizon,
+		DeleteLevels: a.requests.Levels,
 		Caches: querier.Caches{
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,
 			Series: a.caches.series, Labels: a.caches.labels, Index: a.caches.index,

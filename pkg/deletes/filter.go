@@ -28,10 +28,10 @@ var lastPipeID atomic.Uint64
 // NewFilter compiles a part that sees only the levels that are stored. A Store also gives its filters the others.
 func NewFilter(p Part) (*Filter, error) { return newFilter(p, storedLevels) }
 
-// levelRules returns the rule of levels for a tenant (levels.go).
-type levelRules func(tenant string) pipeline.Levels
+// levelRules is Store.Levels, or storedLevels.
+type levelRules = func(tenant string, q *syntax.LogQuery) pipeline.Levels
 
-func storedLevels(string) pipeline.Levels { return pipeline.Levels{} }
+func storedLevels(string, *syntax.LogQuery) pipeline.Levels { return pipeline.Levels{} }
 
 func newFilter(p Part, levels levelRules) (*Filter, error) {
 	q, err := parseQuery(p)
@@ -64,9 +64,7 @@ func compileFilter(p Part, q *syntax.LogQuery, levels levelRules) (*Filter, erro
 			return nil, unreadableQuery(p)
 		}
 		f.pipeID = lastPipeID.Add(1)
-		if pipeline.NamesLevel(q) {
-			f.pipe = f.pipe.WithLevels(levels(p.Tenant))
-		}
+		f.pipe = f.pipe.WithLevels(levels(p.Tenant, q))
 	}
 	return f, nil
 }

@@ -52,7 +52,7 @@ func (s *Store) addToHistoryLocked(p Part) {
 	v := s.viewLocked(p.Tenant)
 	if v.history == nil {
 		h := &History{spared: s.spared}
-		h.filters = sync.OnceValue(func() *filterIndex { return compileHistory(h.parts, s.levelsOf) })
+		h.filters = sync.OnceValue(func() *filterIndex { return compileHistory(h.parts, s.Levels) })
 		v.history = h
 	}
 	v.history.parts = append(v.history.parts, p)

@@ -17,8 +17,12 @@ import (
 // Loki and earlier releases find no level in these lines. For them, | detected_level!="error" would delete the errors,
 // too. So a new request begins with a filter that spares each line without a level.
 
-// levelsOf returns the rule of levels for a tenant's requests that name the level.
-func (s *Store) levelsOf(tenant string) pipeline.Levels {
+// Levels returns the rule of levels for the query of a tenant's request. Whatever counts, hides or erases the lines of
+// a request takes the rule from here.
+func (s *Store) Levels(tenant string, q *syntax.LogQuery) pipeline.Levels {
+	if !pipeline.NamesLevel(q) {
+		return pipeline.Levels{}
+	}
 	return pipeline.Levels{
 		Asked:     true,
 		BeforeV13: s.cfg.BeforeV13,
@@ -32,8 +36,8 @@ func (s *Store) spareLinesWithoutLevel(tenant string, p Params) (string, error) 
 	if err != nil || syntax.SearchAddition(q) != "" {
 		return p.Query, nil //nolint:nilerr // check refuses these queries in the words of the client.
 	}
-	levels := s.levelsOf(tenant).Within(model.Interval{Start: p.Start, End: p.End + 1})
-	if !levels.Detects() || !pipeline.NamesLevel(q) {
+	levels := s.Levels(tenant, q).Within(model.Interval{Start: p.Start, End: p.End + 1})
+	if !levels.Detects() {
 		return p.Query, nil
 	}
 

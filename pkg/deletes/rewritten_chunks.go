@@ -116,7 +116,7 @@ func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, 
 	r.Chunks, r.Lost = HashChunks(slices.Concat(contentKeys, lost)), len(lost) > 0
 	r.Emptied = HashChunks(emptied)
 	r.key = fmt.Sprintf("%s%s/%016x-%s-%d.json", replacedPrefix, r.Tenant, r.Created, parts[0].ID, parts[0].Number)
-	if err := r.ready(s.levelsOf); err != nil {
+	if err := r.ready(s.Levels); err != nil {
 		return err
 	}
 	body, err := json.Marshal(r)

@@ -202,7 +202,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
 	s.place = newPlace(deps.Bucket, &s.cfg, s.logger, s.now)
-	s.place.levels = s.levelsOf
+	s.place.levels = s.Levels
 	return s, nil
 }
 
@@ -498,7 +498,7 @@ func (s *Store) KnownFilters(tenant string) Filters {
 // compileLocked returns a part's filter. A query that cannot be parsed was written by another version; it is logged
 // once.
 func (s *Store) compileLocked(name string, p Part) *Filter {
-	f, err := s.compiled.get(name, p, s.levelsOf)
+	f, err := s.compiled.get(name, p, s.Levels)
 	if err != nil {
 		s.logger.Error("cannot apply delete request, because its query cannot be compiled",
 			"tenant", p.Tenant, "request", name, "err", err)

@@ -84,11 +84,11 @@ func (q *Querier) findDrafted(ctx context.Context, draft deletes.Request, asked 
 	// The engine has no cache of columns here: lines that are about to be deleted are not worth caching.
 	run := &engine.Engine{Pool: q.deps.Pool}
 	lim := q.engineLimits(ctx, q.strictest(ids))
-	if out.Lines, err = countLines(ctx, run, q.source, stored, draft, lim); err != nil {
+	if out.Lines, err = countLines(ctx, run, q.source, q.deps.DeleteLevels, stored, draft, lim); err != nil {
 		return out, err
 	}
 	if asked != draft.Query {
-		all, err := countLines(ctx, run, q.source, written, draft, lim)
+		all, err := countLines(ctx, run, q.source, q.deps.DeleteLevels, written, draft, lim)
 		if err != nil {
 			return out, err
 		}
@@ -102,6 +102,7 @@ func (q *Querier) findDrafted(ctx context.Context, draft deletes.Request, asked 
 		if err := req.Parse(); err != nil {
 			return nil, err
 		}
+		req.Levels = q.deps.DeleteLevels.of(draft, req.Expr.(*syntax.LogQuery))
 		res, err := run.Run(ctx, q.sourceOf(ids), req, lim)
 		streams, _ := res.Value.(engine.Streams)
 		return streams, err

@@ -13,14 +13,26 @@ import (
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
 
+// DeleteLevels is deletes.Store.Levels. Without one, each line has the level that is stored with it.
+type DeleteLevels func(tenant string, query *syntax.LogQuery) pipeline.Levels
+
+func (l DeleteLevels) of(r deletes.Request, query *syntax.LogQuery) pipeline.Levels {
+	if l == nil {
+		return pipeline.Levels{}
+	}
+	return l(r.Tenant, query).Within(model.Interval{Start: r.First, End: r.Last + 1})
+}
+
 // DeletePreview counts the lines that delete requests hide, and caches the numbers for a moment, for pages that poll.
 type DeletePreview struct {
 	source logql.Queryable
+	levels DeleteLevels
 	pool   *cpupool.Pool
 	logger *slog.Logger
 
@@ -29,8 +41,8 @@ type DeletePreview struct {
 }
 
 // NewDeletePreview counts lines of a source that hides none.
-func NewDeletePreview(source logql.Queryable, pool *cpupool.Pool, logger *slog.Logger) *DeletePreview {
-	return &DeletePreview{source: source, pool: pool, logger: logger, known: map[string]countedLines{}}
+func NewDeletePreview(source logql.Queryable, levels DeleteLevels, pool *cpupool.Pool, logger *slog.Logger) *DeletePreview {
+	return &DeletePreview{source: source, levels: levels, pool: pool, logger: logger, known: map[string]countedLines{}}
 }
 
 type countedLines struct {
@@ -77,7 +89,7 @@ func (c *DeletePreview) Count(ctx context.Context, r deletes.Request) (int64, bo
 // count counts the lines that a request's query finds, those too that are hidden.
 func (c *DeletePreview) count(ctx context.Context, query *syntax.LogQuery, r deletes.Request) (int64, error) {
 	fetches := &logql.FetchStats{}
-	n, err := countLines(logql.WithFetchStats(ctx, fetches), &engine.Engine{Pool: c.pool}, c.source, query, r, engine.Limits{
+	n, err := countLines(logql.WithFetchStats(ctx, fetches), &engine.Engine{Pool: c.pool}, c.source, c.levels, query, r, engine.Limits{
 		MaxBytesRead:   maxCountedBytes,
 		Memory:         membudget.New(maxCountingMemory, maxCountingMemory).Open(),
 		MaxParallelism: 1,
@@ -93,9 +105,12 @@ func (c *DeletePreview) count(ctx context.Context, query *syntax.LogQuery, r del
 
 // countLines counts the lines that a log query returns within the bounds of a request.
 func countLines(
-	ctx context.Context, e *engine.Engine, source logql.Queryable, query *syntax.LogQuery, r deletes.Request, lim engine.Limits,
+	ctx context.Context, e *engine.Engine, source logql.Queryable, levels DeleteLevels,
+	query *syntax.LogQuery, r deletes.Request, lim engine.Limits,
 ) (int64, error) {
-	res, err := e.Run(ctx, source, engine.CountRequest(query, model.Interval{Start: r.First, End: r.Last + 1}), lim)
+	req := engine.CountRequest(query, model.Interval{Start: r.First, End: r.Last + 1})
+	req.Levels = levels.of(r, query)
+	res, err := e.Run(ctx, source, req, lim)
 	n := int64(0)
 	if v, ok := res.Value.(engine.Vector); ok {
 		for i := range v {

@@ -101,8 +101,10 @@ type Deps struct {
 	// Generation returns a text that is another after each change of the tenant's delete requests; nil means there are
 	// none.
 	Generation func(tenant string) string
-	Caches     Caches
-	Peers      Peers
+	// DeleteLevels is for the previews of delete requests.
+	DeleteLevels DeleteLevels
+	Caches       Caches
+	Peers        Peers
 	// PeerSizes returns the sizes of the chunks whose skip indexes other members have in memory. It may be nil.
 	PeerSizes func(ctx context.Context, q SizeQuestion) ChunkSizes
 	// Others returns what ServeRunning of each other member answers that is up; nil means that there never are any.
