@@ -110,7 +110,7 @@ func TestStoredSearches(t *testing.T) {
 	query := url.QueryEscape(translation.LogQL)
 	status, body := send(http.MethodPost, "/loki/api/v1/delete?start=1700000000&query="+query, "")
 	require.Equal(t, http.StatusBadRequest, status)
-	require.Contains(t, body, `{service_name="shop"} | json | __error__="" | reason="quota"`)
+	require.Contains(t, body, "delete create -search")
 
 	count := "sum(count_over_time(" + translation.LogQL + " [1h]))"
 	send(http.MethodPut, "/logstore/api/v1/saved_queries",

@@ -26,9 +26,12 @@ func hastily(example func(*recipe)) func(*recipe) {
 }
 
 // lines returns the texts of all lines of a selector, oldest first.
-func (r *recipe) lines(selector string) string {
+func (r *recipe) lines(selector string) string { return r.linesIn("-since=29d", selector) }
+
+// linesIn is lines for the flags of another time range.
+func (r *recipe) linesIn(span, selector string) string {
 	var texts []string
-	for _, line := range harness.LinesOf(r.run("logstore query -q -o raw -forward -since=29d '" + selector + "'")) {
+	for _, line := range harness.LinesOf(r.run("logstore query -q -o raw -forward " + span + " '" + selector + "'")) {
 		if _, text, ok := strings.Cut(line, " "); ok {
 			texts = append(texts, text)
 		}
@@ -107,13 +110,15 @@ func removeCustomer(r *recipe) {
 	}
 	r.write("shop.log", file.String())
 	r.run("logstore push -label app=shop shop.log")
+	r.push("app=web", time.Hour, "INFO login [customer=42] ok")
 
 	out := r.run(r.next())
+	require.Contains(r, out, "Would delete 2 lines.")
 	require.Contains(r, out, `"customer":42`)
 	require.NotContains(r, out, "guest")
 	require.NotContains(r, r.run("logstore delete list"), "customer")
 
-	require.Contains(r, r.run(r.next()), `__error__=""`)
+	require.Contains(r, r.run(r.next()), "customer:42")
 	harness.Eventually(r.T, patience, "the request is processed", func() bool {
 		return strings.Contains(r.run("logstore delete list"), "processed")
 	})
@@ -121,4 +126,9 @@ func removeCustomer(r *recipe) {
 	require.NotContains(r, out, `"customer":42`)
 	require.Contains(r, out, `"customer":43`)
 	require.Contains(r, out, "guest")
+	require.Empty(r, r.lines(`{app="web"}`))
+
+	out = r.run(r.next("customer=42", "customer=43"))
+	require.Contains(r, out, "Would delete 1 line.")
+	require.Contains(r, out, `__error__=""`)
 }

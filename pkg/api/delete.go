@@ -18,7 +18,9 @@ import (
 	"logstore/internal/truncate"
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/objstore/home"
+	"logstore/pkg/querier/search"
 )
 
 // requestIDHeader has the ID of a new request, since the answer has no body.
@@ -66,7 +68,7 @@ func (a *API) makeDelete(w http.ResponseWriter, r *http.Request, id string) erro
 	if err := a.deps.Deletes.Allowed(id); err != nil {
 		return deleteError(r, err)
 	}
-	p, err := a.deleteParams(r.URL.Query())
+	p, _, err := a.deleteParams(r.URL.Query())
 	if err != nil {
 		return err
 	}
@@ -82,10 +84,34 @@ func (a *API) makeDelete(w http.ResponseWriter, r *http.Request, id string) erro
 // maxDeleteParts limits the number of parts into which max_interval splits a request.
 const maxDeleteParts = 100_000
 
-func (a *API) deleteParams(q url.Values) (p deletes.Params, err error) {
-	if p.Query = q.Get("query"); p.Query == "" {
-		return p, badRequest("query not set")
+// deleteParams reads the parameters of a new request. The search is nil if the request has a query.
+func (a *API) deleteParams(q url.Values) (deletes.Params, *search.Query, error) {
+	p, err := a.deleteSpan(q)
+	switch p.Query, p.IsSearch = q.Get("query"), q.Has("search"); {
+	case p.IsSearch && len(q["search"])+len(q["query"]) > 1:
+		return p, nil, badRequest("a delete request takes either one search or one query")
+	case !p.IsSearch && p.Query == "":
+		return p, nil, badRequest("query not set")
+	case err != nil:
+		return p, nil, err
+	case !p.IsSearch:
+		if _, err := syntax.ParseLog(p.Query); err != nil && !search.IsLogQL(p.Query) {
+			return p, nil, badRequest("invalid query expression: %s\n%s", err, deletes.UseSearch)
+		}
+		return p, nil, nil
 	}
+	parsed, err := search.ParseForDeletion(q.Get("search"))
+	if err != nil {
+		return p, nil, badRequest("invalid search: %s", err)
+	}
+	p.Query = parsed.LogQL()
+	if q.Get("end") != "" {
+		p.End-- // A search does not find the lines at the end of its range, of which logs in whole seconds have many.
+	}
+	return p, parsed, nil
+}
+
+func (a *API) deleteSpan(q url.Values) (p deletes.Params, err error) {
 	if q.Get("start") == "" {
 		return p, badRequest("start time not set")
 	}

@@ -21,7 +21,7 @@ func TestDeleteUpToNowHasTheCurrentSecond(t *testing.T) {
 		"1768867199":                -time.Second,
 		"1768867201":                time.Second,
 	} {
-		p, err := a.deleteParams(url.Values{"query": {`{a="b"}`}, "start": {"1768860000"}, "end": {end}})
+		p, _, err := a.deleteParams(url.Values{"query": {`{a="b"}`}, "start": {"1768860000"}, "end": {end}})
 		require.NoError(t, err)
 		require.Equal(t, want, time.Unix(0, p.End).Sub(second), "end=%s", end)
 	}

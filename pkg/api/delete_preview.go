@@ -3,6 +3,9 @@ package api
 import (
 	"net/http"
 	"strconv"
+
+	"logstore/pkg/model"
+	"logstore/pkg/querier/search"
 )
 
 // pathDeletePreview is a route of its own, not a parameter of the route that creates requests. Loki and earlier
@@ -11,11 +14,12 @@ const pathDeletePreview = "/logstore/api/v1/delete_preview"
 
 // deletePreview is the JSON of what a delete request would select.
 type deletePreview struct {
-	Query       string          `json:"query"`
-	Lines       int64           `json:"lines"`
-	SparedLines int64           `json:"spared_lines"`
-	Examples    []deleteExample `json:"examples"`
-	Warnings    []string        `json:"warnings,omitempty"`
+	Query          string          `json:"query"`
+	Lines          int64           `json:"lines"`
+	SparedLines    int64           `json:"spared_lines"`
+	Examples       []deleteExample `json:"examples"`
+	Warnings       []string        `json:"warnings,omitempty"`
+	*search.Advice                 // nil for a query
 }
 
 type deleteExample struct {
@@ -30,7 +34,7 @@ func (a *API) previewDelete(w http.ResponseWriter, r *http.Request, id string) e
 	if err := a.deps.Deletes.Allowed(id); err != nil {
 		return deleteError(r, err)
 	}
-	p, err := a.deleteParams(r.URL.Query())
+	p, searched, err := a.deleteParams(r.URL.Query())
 	if err != nil {
 		return err
 	}
@@ -56,6 +60,11 @@ func (a *API) previewDelete(w http.ResponseWriter, r *http.Request, id string) e
 			Stream:    e.Stream.String(),
 			Line:      e.Line,
 		})
+	}
+	if searched != nil {
+		out.Advice = searched.NewAdvice()
+		span := model.Interval{Start: draft.First, End: draft.Last + 1}
+		searched.Advise(r.Context(), a.deps.Querier, span, out.Advice)
 	}
 	return writeJSON(w, http.StatusOK, out)
 }

@@ -221,7 +221,7 @@ func (noVolumes) Volume(context.Context, querier.VolumeRequest) ([]querier.Volum
 func TestDeletesOfAllTimes(t *testing.T) {
 	a := &API{deps: Deps{Now: func() time.Time { return time.Unix(1768867200, 0) }}}
 	ask := func(start, end, most string) error {
-		_, err := a.deleteParams(url.Values{"query": {`{a="b"}`}, "start": {start}, "end": {end}, "max_interval": {most}})
+		_, _, err := a.deleteParams(url.Values{"query": {`{a="b"}`}, "start": {start}, "end": {end}, "max_interval": {most}})
 		return err
 	}
 	require.NoError(t, ask("0000000000", "1768867200", "24h"))

@@ -15,6 +15,8 @@ import (
 // Params describe which lines to delete.
 type Params struct {
 	Query string
+	// IsSearch is set if Query is not the client's text, but the result of search.ParseForDeletion.
+	IsSearch bool
 	// Start and End are in nanoseconds, both inclusive.
 	Start, End int64
 	// MaxInterval splits a request with line filters into parts; 0 uses the configured interval.
@@ -98,7 +100,7 @@ func (s *Store) plan(tenant string, p Params, now time.Time) (Params, []timeRang
 func spareFailedLines(query string) string {
 	q, err := syntax.ParseLog(query)
 	if err != nil || syntax.SearchAddition(q) != "" {
-		return query // check refuses invalid queries and searches in the words of the client.
+		return query // check refuses invalid queries in the words of the client, and no term of a search can fail.
 	}
 	spared, err := syntax.InsertStages(query, pipeline.ErrorGuards(q.Stages))
 	if err != nil {
@@ -164,7 +166,7 @@ func (s *Store) check(p Params, now time.Time) ([]timeRange, error) {
 	if err != nil {
 		return nil, refuse("invalid query expression: %s", err)
 	}
-	if err := refuseSearch(q); err != nil {
+	if err := refuseAdditions(q); err != nil && !p.IsSearch {
 		return nil, err
 	}
 	length := time.Duration(p.End - p.Start)

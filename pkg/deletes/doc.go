@@ -5,6 +5,7 @@
 //
 //   - Request: a query and a time span of one tenant. A request with line filters over a long span is split into
 //     a bounded number of parts. They share one ID and are processed one by one.
+//     The query may be the LogQL of a search (searches.go).
 //   - table: all requests in Loki's format: a gzipped bbolt file of index rows, delete_requests/delete_requests.gz
 //     below the index prefix (FORMAT.md). Only the leader writes it: the member that runs the compactor.
 //   - event: a small object that records that a request was created or cancelled. Any member may write one without

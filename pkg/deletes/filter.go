@@ -56,7 +56,7 @@ func unreadableQuery(p Part) error {
 
 // compileFilter compiles a part whose query is q.
 func compileFilter(p Part, q *syntax.LogQuery, levels levelRules) (*Filter, error) {
-	f := &Filter{Part: p, matchers: q.Matchers}
+	f := &Filter{Part: p, matchers: q.Selection()}
 	f.First, f.Last = p.Bounds()
 	if len(q.Stages) > 0 {
 		var err error

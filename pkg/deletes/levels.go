@@ -34,7 +34,7 @@ func (s *Store) Levels(tenant string, q *syntax.LogQuery) pipeline.Levels {
 func (s *Store) spareLinesWithoutLevel(tenant string, p Params) (string, error) {
 	q, err := syntax.ParseLog(p.Query)
 	if err != nil || syntax.SearchAddition(q) != "" {
-		return p.Query, nil //nolint:nilerr // check refuses these queries in the words of the client.
+		return p.Query, nil //nolint:nilerr // check refuses an invalid query, and Loki refuses a search.
 	}
 	levels := s.Levels(tenant, q).Within(model.Interval{Start: p.Start, End: p.End + 1})
 	if !levels.Detects() {

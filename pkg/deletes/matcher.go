@@ -36,6 +36,8 @@ type Matcher struct {
 	// lengths are those of the keys of byNgram, and slots is set at the hash of each key.
 	lengths []int
 	slots   []bool
+	// folded is scratch memory for appendFolded.
+	folded []byte
 	// entries counts the calls of Match.
 	entries int
 }
@@ -84,6 +86,7 @@ func (m *Matcher) rarestNgrams(f *Filter) (best []string) {
 		}
 		ngrams, users := make([]string, len(texts)), 0
 		for i, text := range texts {
+			text = string(appendFolded(nil, []byte(text)))
 			n := min(len(text), ngramBytes)
 			ngrams[i] = text[:n]
 			for at := 1; at+n <= len(text); at++ {
@@ -98,6 +101,15 @@ func (m *Matcher) rarestNgrams(f *Filter) (best []string) {
 		}
 	}
 	return best
+}
+
+// appendFolded appends a text in which the cases of an ASCII letter are equal, since the words of a search ignore case.
+// Some other bytes become equal, too, which only makes more filters be asked.
+func appendFolded(dst, text []byte) []byte {
+	for _, c := range text {
+		dst = append(dst, c|('a'-'A'))
+	}
+	return dst
 }
 
 func slotOf(ngram []byte) uint32 {
@@ -133,6 +145,8 @@ func (m *Matcher) askAbout(text []byte, deletes func(*boundFilter) bool) bool {
 	if !skipindex.IsVerbatim(text) { // An escape may hide any n-gram.
 		return slices.ContainsFunc(m.all, deletes)
 	}
+	m.folded = appendFolded(m.folded[:0], text)
+	text = m.folded
 	for _, n := range m.lengths {
 		for at := 0; at+n <= len(text); at++ {
 			ngram := text[at : at+n]

@@ -21,13 +21,18 @@ func filterOfShop(t *testing.T, stages string) *Filter {
 func TestManyFiltersAgainstPlain(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pick := func(list []string) string { return list[r.IntN(len(list))] }
-	values := []string{"7", "42", "042", "1042", "c-1042", "Ann@example.com", "a/b", "é", "münchen", "a b", "error", ""}
+	values := []string{"7", "42", "042", "1042", "c-1042", "Ann@example.com", "a/b", "é", "münchen", "a b", "error",
+		"4.2e1", "\u212Aioſk", "[42]", ""}
 	forms := []string{
 		`|= "%s"`, `|= "paid" or "%s"`, `|~ "(?i)%s"`, `!= "%s" |= "paid"`, `| c="%s"`, `| c=~".*%s.*"`,
 		`| json | c="%s"`, `| json | c=~"%s|x"`, `| json | c="%s" or msg="lost"`, `| json | msg="paid" | c="%s"`,
 		`| json | c!="%s" | msg="lost"`, `| json id="c" | id="%s"`, `| logfmt | c="%s"`, `| json | c_extracted="%s"`,
 		`| json | label_format d=c | d="%s"`, `| json | line_format "{{.c}}" |= "%s"`, `| detected_level="%s" |= "c"`,
 		`| pattern "msg=<_> c=<c>" | c="%s"`, `| decolorize |= "%s"`, `| unpack | c="%s"`,
+		"| __search__=~`? c:\"%s\"`", "| __search__=~`? c_extracted:\"%s\" OR id:42`", "| __search__=~`? \"%s \"`",
+		"| __search__=~`? c:\"%s\" OR ANN@example`", "| __search__=~`? -c:\"%s\" id:*`",
+		"| __search__=~`? c>7 id:\"%s\"`",
+		"| __search__=~`? detected_level:\"%s\"`", "| __search__=~`? kiosk OR c:*042 OR id:\"%s\"`",
 	}
 	spell := func(value string) string {
 		var b strings.Builder
@@ -74,7 +79,8 @@ func TestManyFiltersAgainstPlain(t *testing.T) {
 }
 
 func TestAnEntryMeetsFewOfManyFilters(t *testing.T) {
-	forms := []string{`| json | c="%s"`, `|= "%s"`, `| c="%s"`, `|= "paid" | json | c="%s" | msg="paid"`}
+	forms := []string{`| json | c="%s"`, `|= "%s"`, `| c="%s"`, `|= "paid" | json | c="%s" | msg="paid"`,
+		`| __search__=~"? msg:paid c:%s"`, `| __search__=~"? %s"`}
 	for _, form := range forms {
 		for _, id := range []string{"%d", "customer-%06d", "u%d@example.com"} {
 			var filters []*Filter

@@ -117,5 +117,5 @@ func (p *place) eventsMerged() *requestTable {
 // has reports whether Loki would find exactly this table in the place.
 func (p *place) has(t *requestTable) bool {
 	same := maps.Equal(t.parts, p.stored.parts) && maps.Equal(t.generations, p.stored.generations)
-	return same && !p.copies.outdated() && !p.misplaced
+	return same && !p.copies.outdated() && !p.misplaced && !p.stored.hasBareSearch
 }

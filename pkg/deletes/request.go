@@ -120,7 +120,7 @@ func (p *Part) rows() []schema.Row {
 	details := strconv.FormatInt(p.Created, 16) + ":" + strconv.FormatInt(p.Start, 16) + ":" + strconv.FormatInt(p.End, 16)
 	return []schema.Row{
 		{Key: []byte(stateHash + "\x00" + p.Name()), Value: []byte(p.State)},
-		{Key: []byte(detailsHash + p.Name() + "\x00" + details), Value: []byte(p.Query)},
+		{Key: []byte(detailsHash + p.Name() + "\x00" + details), Value: []byte(p.queryInTable())},
 	}
 }
 

@@ -1,72 +1,63 @@
 package deletes
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
-	"github.com/prometheus/prometheus/model/labels"
-
+	"logstore/internal/unicode15"
 	"logstore/pkg/logql/pipeline"
-	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
-// refuseSearch refuses a query with the LogQL of a search, or with [*] in a JSON path. A request outlives a rollback
-// and a move back to Loki, and neither could apply it.
-func refuseSearch(q *syntax.LogQuery) error {
-	if syntax.RefuseFound(q) != nil {
-		return refuse("invalid query: %s", searchexpr.NeedsRange)
-	}
+// A request may have the LogQL of a search. Loki cannot parse that, so it refuses a pending part instead of deleting
+// other lines. It also parses the processed parts, which stay in the table. These are therefore written as a selector
+// that no stream matches, with their query in a comment.
+
+const processedSearchPrefix = `{logstore="search", logstore!="search"}` + "\n# logstore: search "
+
+// refuseAdditions refuses a client's query with the LogQL of a search, or with [*] in a JSON path. A query is a promise
+// that Loki can apply the request, too.
+func refuseAdditions(q *syntax.LogQuery) error {
 	for _, stage := range q.Stages {
 		if p, ok := stage.(*syntax.JSONParser); ok && slices.ContainsFunc(p.Extractions, pipeline.MakesList) {
 			return refuse("invalid query: Loki cannot read [*] in %s, so a delete request cannot use it. Specify an "+
 				"array index, or use a line filter", stage)
 		}
 	}
-
-	addition := syntax.SearchAddition(q)
-	if addition == "" {
-		return nil
+	if addition := syntax.SearchAddition(q); addition != "" {
+		return refuse("invalid query: Loki cannot read %s. %s", addition, UseSearch)
 	}
-	return refuse("invalid query: a delete request must still work after a rollback, "+
-		"but Loki and logstore up to 0.5.0 cannot read %s. "+
-		"Write plain LogQL with a parser for your log format, and check it with a query first. For example: %s",
-		addition, plainExample(q))
+	return nil
 }
 
-// plainExample returns LogQL that comes close to the searches of a query, for lines in JSON. If a term has no such
-// form, it returns an example that is about nothing: a query without that term would delete too much.
-func plainExample(q *syntax.LogQuery) string {
-	const general = `{service_name="NAME"} |= "TEXT" | json | FIELD="VALUE"`
-	selector := &syntax.LogQuery{Matchers: slices.DeleteFunc(slices.Clone(q.Matchers), syntax.IsAllStreams)}
-	var words, fields []string
-	for _, stage := range q.Stages {
-		search, ok := stage.(*syntax.Search)
-		if !ok {
-			return general
-		}
-		for _, n := range search.Conjuncts() {
-			m := n.Matcher()
-			switch {
-			case len(n.Words) == 1 && !n.Not:
-				words = append(words, fmt.Sprintf("|~ %q", "(?i)"+n.Words[0].Regexp()))
-			case m == nil:
-				return general
-			case m.Name == searchexpr.ServiceName:
-				selector.Matchers = append(selector.Matchers, m)
-			default:
-				fields = append(fields, "| "+m.String())
-			}
-		}
-	}
+// UseSearch ends the refusal of a query that may be meant as a search.
+const UseSearch = "To delete the lines that a search finds, use logstore delete create -search, " +
+	"or the parameter search in place of query"
 
-	if syntax.SearchAddition(selector) != "" {
-		selector.Matchers = append(selector.Matchers,
-			labels.MustNewMatcher(labels.MatchRegexp, searchexpr.ServiceName, ".+"))
+// queryInTable returns the query of a part as the table has it.
+func (p *Part) queryInTable() string {
+	// A query that looks like the result is wrapped, too. Otherwise it would be read back as another selection.
+	if p.State == Processed && (hasSearch(p.Query) || strings.HasPrefix(p.Query, processedSearchPrefix)) {
+		return processedSearchPrefix + unicode15.Quote(p.Query)
 	}
-	if fields != nil {
-		words = append(words, `| json | __error__=""`)
+	return p.Query
+}
+
+// queryFromTable is the inverse of queryInTable, for a part that was read from the table.
+func (p *Part) queryFromTable() string {
+	if quoted, ok := strings.CutPrefix(p.Query, processedSearchPrefix); ok && p.State == Processed {
+		if query, err := strconv.Unquote(quoted); err == nil {
+			return query
+		}
 	}
-	return strings.Join(slices.Concat([]string{selector.String()}, words, fields), " ")
+	return p.Query
+}
+
+func hasSearch(query string) bool {
+	if !strings.Contains(query, "__search__") && !strings.Contains(query, `".+|"`) {
+		return false // A table may have many thousands of parts.
+	}
+	q, err := syntax.ParseStoredLog(query)
+	return err == nil && syntax.SearchAddition(q) != ""
 }

@@ -25,6 +25,8 @@ type requestTable struct {
 	byID  map[string][]string
 	// generations are by tenant, in nanoseconds.
 	generations map[string]int64
+	// hasBareSearch is set if the object had a processed search that Loki cannot read, as release 0.16.0 writes it.
+	hasBareSearch bool
 }
 
 func newTable() *requestTable {
@@ -142,6 +144,8 @@ func decodeTable(dir string, object []byte) (*requestTable, error) {
 	}
 	for name, p := range t.parts {
 		p.State = states[name]
+		t.hasBareSearch = t.hasBareSearch || p.State == Processed && hasSearch(p.Query)
+		p.Query = p.queryFromTable()
 		t.parts[name] = p
 	}
 	for id := range t.byID {

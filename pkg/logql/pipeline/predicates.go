@@ -46,8 +46,14 @@ func (p *Pipeline) TextTest(stream labels.Labels) *skipindex.TextTest {
 }
 
 // RequiredTexts returns lists of texts. If an entry of a stream passes the pipeline, and its line and the values of its
-// metadata are verbatim, then each list has a text that is part of one of them. An empty text requires nothing.
+// metadata are verbatim, then each list has a text that is part of one of them, but for the case of ASCII letters. An
+// empty text requires nothing.
 func (p *Pipeline) RequiredTexts(stream labels.Labels) (lists [][]string) {
+	if p.searches != nil {
+		for _, c := range p.narrow(stream).rest.clues() {
+			lists = append(lists, c.required)
+		}
+	}
 	for _, m := range p.leading.filters {
 		for _, group := range m.RequiredGroups() {
 			texts := make([]string, len(group))

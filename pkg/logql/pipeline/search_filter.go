@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"logstore/internal/cpupool"
@@ -40,15 +41,22 @@ func newWordFilter(words []searchexpr.Word, areIDs bool) (*entryFilter, error) {
 		stage.Alternatives = append(stage.Alternatives, syntax.LineMatch{Text: "(?i)" + word.Regexp()})
 
 		var probe skipindex.Probe
+		var longest string
 		for _, piece := range word {
 			for _, r := range (alternative{value: piece}).runs(false) {
 				probe = probe.And(skipindex.VerbatimFolded(r.bounded()))
+				for text := range strings.FieldsFuncSeq(r.text, foldsBeyondASCII) {
+					if len(text) > len(longest) {
+						longest = text
+					}
+				}
 			}
 			f.verbatim = f.verbatim && !slices.ContainsFunc(raw(piece), func(c byte) bool {
 				return !skipindex.IsVerbatimByte(c)
 			})
 		}
 		f.clue.probes = append(f.clue.probes, probe)
+		f.clue.required = append(f.clue.required, longest)
 	}
 	f.inAttributes = skipindex.Attributes(f.clue.probes, f.inValue)
 	f.clue.probes = append(f.clue.probes, f.inAttributes)
@@ -63,6 +71,9 @@ func newWordFilter(words []searchexpr.Word, areIDs bool) (*entryFilter, error) {
 	f.text, err = linematch.NewFilter(stage)
 	return f, err
 }
+
+// foldsBeyondASCII is true for k and s, which also match the Kelvin sign and the long s.
+func foldsBeyondASCII(letter rune) bool { return strings.ContainsRune("kKsS", letter) }
 
 // finds reports whether an entry has the text.
 func (f *entryFilter) finds(cpu *cpupool.Slot, line []byte, meta []model.Pair) bool {

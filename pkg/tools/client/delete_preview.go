@@ -13,6 +13,9 @@ type DeletePreview struct {
 	// SparedLines are not selected, because a parser, a comparison or a template fails on them.
 	SparedLines int64           `json:"spared_lines"`
 	Examples    []DeleteExample `json:"examples"`
+	// Notes and Suggestions are those of a search.
+	Notes       []string `json:"notes"`
+	Suggestions []string `json:"suggestions"`
 }
 
 // DeleteExample is a line that a delete request would select.
@@ -26,8 +29,8 @@ type DeleteExample struct {
 // PreviewDelete returns what CreateDelete would delete. It only sends a GET to a route of its own, so no store can take
 // it for a delete request: Loki and releases without previews answer 404.
 func (c *Client) PreviewDelete(
-	ctx context.Context, query string, span TimeRange, maxInterval time.Duration,
+	ctx context.Context, lines DeletedLines, span TimeRange, maxInterval time.Duration,
 ) (preview DeletePreview, err error) {
-	err = c.get(ctx, "/logstore/api/v1/delete_preview", deleteParameters(query, span, maxInterval), &preview)
+	err = c.get(ctx, "/logstore/api/v1/delete_preview", deleteParameters(lines, span, maxInterval), &preview)
 	return preview, err
 }

@@ -138,14 +138,25 @@ func (c *Client) Deletes(ctx context.Context) ([]Delete, error) {
 // CreateDelete requests the deletion of the lines of a query and returns the request's ID, or "" if the store
 // returns none. maxInterval splits a request with line filters; 0: the store's default. A span without an end
 // reaches up to the present of the store.
-func (c *Client) CreateDelete(ctx context.Context, query string, span TimeRange, maxInterval time.Duration) (string, error) {
-	v := deleteParameters(query, span, maxInterval)
+func (c *Client) CreateDelete(ctx context.Context, lines DeletedLines, span TimeRange, maxInterval time.Duration) (string, error) {
+	v := deleteParameters(lines, span, maxInterval)
 	_, h, err := c.Do(ctx, Request{Method: http.MethodPost, Path: deletePath, Query: v})
 	return h.Get("X-Delete-Request-ID"), err
 }
 
-func deleteParameters(query string, span TimeRange, maxInterval time.Duration) url.Values {
-	v := parameters("query", query, "start", deleteTime(span.Start))
+// DeletedLines selects the lines of a delete request.
+type DeletedLines struct {
+	Text     string // LogQL, or with IsSearch a search
+	IsSearch bool
+}
+
+func deleteParameters(lines DeletedLines, span TimeRange, maxInterval time.Duration) url.Values {
+	v := parameters("start", deleteTime(span.Start))
+	if lines.IsSearch {
+		v.Set("search", lines.Text) // Without a query, a store that knows no searches refuses the request.
+	} else {
+		v.Set("query", lines.Text)
+	}
 	if !span.End.IsZero() {
 		v.Set("end", deleteTime(span.End))
 	}

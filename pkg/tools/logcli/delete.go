@@ -27,6 +27,9 @@ func explainDelete(err error) error {
 		return errors.New("the store does not accept delete requests: set compactor.retention_enabled " +
 			"in its configuration")
 	}
+	if refused != nil && refused.Message == "query not set" { // Loki and earlier releases ignore a search.
+		return fmt.Errorf("%w: the query is empty, or the store cannot delete by a search", err)
+	}
 	return err
 }
 
@@ -59,6 +62,7 @@ func deleteCreateCommand() *cli.Command {
 	var s RangeFlags
 	var interval durationFlag
 	var dryRun bool
+	var lines client.DeletedLines
 	return &cli.Command{
 		Name: "create", Args: "QUERY", Summary: "create a request to delete the lines of a query in a time range",
 		Help: `The query is a selector, optionally with filters and parsers. -from or -since is required. Queries hide
@@ -68,6 +72,10 @@ id of the request.
 If a parser, a comparison or a template fails on a line, and the line passes a filter only for that reason, it is not
 deleted. To delete such lines, select them with a filter on __error__.
 
+With -search, QUERY is a search, and the request deletes the lines that "logstore search" finds in the time range. It
+cannot have pipes, subsearches or a term on duration. Let it finish before an upgrade, a rollback or a move to Loki.
+
+  logstore delete create -dry-run -since=30d -search 'user:42'
   logstore delete create -dry-run -since=24h '{app="web"} | json | customer=42'
   logstore delete create -from=2026-01-31T10:00:00Z -to=2026-01-31T11:00:00Z '{app="web"} |= "secret"'
 
@@ -78,6 +86,7 @@ deleted. To delete such lines, select them with a filter on __error__.
 			interval = 0
 			set.Var(&interval, "max-interval", "split a request with line filters into parts of this `DURATION`")
 			set.BoolVar(&dryRun, "dry-run", false, "show the number of lines and examples, and create no request")
+			set.BoolVar(&lines.IsSearch, "search", false, "take QUERY as a search, such as user:42")
 		},
 		Run: c.run(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 			if s.from == "" && s.since == 0 {
@@ -91,10 +100,11 @@ deleted. To delete such lines, select them with a filter on __error__.
 			if span.End.Equal(now) {
 				span.End = time.Time{} // The store's clock decides: the store refuses an end that is ahead of it.
 			}
+			lines.Text = args[0]
 			if dryRun {
-				return previewDelete(ctx, io, cl, args[0], span, time.Duration(interval))
+				return previewDelete(ctx, io, cl, lines, span, time.Duration(interval))
 			}
-			id, err := cl.CreateDelete(ctx, args[0], span, time.Duration(interval))
+			id, err := cl.CreateDelete(ctx, lines, span, time.Duration(interval))
 			if err != nil || id == "" {
 				return explainDelete(err)
 			}

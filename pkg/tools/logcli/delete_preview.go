@@ -20,9 +20,10 @@ var errNoPreview = errors.New("the store cannot preview delete requests, and no 
 
 // previewDelete writes what a delete request would select.
 func previewDelete(
-	ctx context.Context, io *cli.IO, cl *client.Client, query string, span client.TimeRange, maxInterval time.Duration,
+	ctx context.Context, io *cli.IO, cl *client.Client,
+	lines client.DeletedLines, span client.TimeRange, maxInterval time.Duration,
 ) error {
-	preview, err := cl.PreviewDelete(ctx, query, span, maxInterval)
+	preview, err := cl.PreviewDelete(ctx, lines, span, maxInterval)
 	if refused, ok := errors.AsType[*client.StatusError](err); ok && refused.Status == http.StatusNotFound {
 		// A store without delete requests lacks the route, too. The list tells it from a store without previews.
 		if _, err := cl.Deletes(ctx); err != nil {
@@ -31,13 +32,19 @@ func previewDelete(
 		return errNoPreview
 	}
 	if err != nil {
-		return err
+		return explainDelete(err)
 	}
 	if preview.Query == "" {
 		return errNoPreview // A gateway has answered with other JSON, which must not pass for "no lines".
 	}
 
 	_, err = fmt.Fprint(io.Stdout, describeDeletion(&preview, span))
+	for _, note := range preview.Notes {
+		io.Notef("%s", note)
+	}
+	for _, suggestion := range preview.Suggestions {
+		io.Notef("did you mean: -search %s", shellQuoted(suggestion))
+	}
 	return err
 }
 
