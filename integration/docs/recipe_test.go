@@ -100,11 +100,11 @@ var recipes = map[string]map[string]func(*recipe){
 		"Test a rule":                               testRule,
 	},
 	retentionPage: {
-		"Different retentions by stream":      hastily(retainByStream),
-		sizeRecipe:                            limitSize,
-		"Keep debug lines for a shorter time": hastily(expireDebugLines),
-		"Undo an expiry":                      hastily(undoExpiry),
-		"Remove one customer's lines":         hastily(removeCustomer),
+		"Different retentions by stream": hastily(retainByStream),
+		sizeRecipe:                       limitSize,
+		"Different retentions by level":  hastily(retainByLevel),
+		"Undo an expiry":                 hastily(undoExpiry),
+		"Remove one customer's lines":    hastily(removeCustomer),
 	},
 	"docs/performance.md": {"Find out why a query is slow": explainQuery},
 	backupPage: {

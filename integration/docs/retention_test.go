@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -67,20 +68,44 @@ func retainByStream(r *recipe) {
 	require.NotContains(r, out, "expired")
 }
 
-func expireDebugLines(r *recipe) {
-	r.configure("compactor: {retention_enabled: true}")
+func retainByLevel(r *recipe) {
+	r.configure("limits_config: {reject_old_samples: false}")
 	r.store.Start()
-	r.push("app=shop", 4*day+2*time.Hour, "DEBUG old")
-	r.push("app=shop", 4*day+time.Hour, "TRACE old")
-	r.push("app=shop", 4*day, "INFO old")
-	r.push("app=shop", 2*day, "DEBUG young")
+	r.push("app=shop", 41*day, "ERROR unlabelled")
+	r.push("app=shop", day+time.Hour, "DEBUG unlabelled")
+	r.stop()
 
-	r.run(r.next("/etc/cron.daily/", "") + "./logstore-debug")
-	require.Equal(r, "INFO old,DEBUG young", r.lines(`{app="shop"}`))
-	harness.Eventually(r.T, patience, "the request is processed", func() bool {
-		return strings.Contains(r.run("logstore delete list"), "processed")
-	})
-	require.Equal(r, "INFO old,DEBUG young", r.lines(`{app="shop"}`))
+	// The rules come first, so that no line expires before all are pushed.
+	r.write("ingest-rules.yaml", r.next())
+	settings := r.next()
+	rules, _, _ := strings.Cut(settings, "compactor:")
+	r.configure(rules)
+	r.store.Start()
+	// A chunk expires with its newest line, so each age has its own stream.
+	for _, days := range []int{400, 40, 5, 1} {
+		for i, line := range []string{"ERROR", "DEBUG GET /pay 500", "INFO", "DEBUG"} {
+			age := time.Duration(days)*day - time.Duration(i)*time.Second
+			r.push(fmt.Sprint("app=shop -label age=", days), age, line)
+		}
+	}
+	r.stop()
+	r.merge(settings)
+	require.NotContains(r, r.run("logstore config check logstore.yaml"), "warning")
+
+	r.store.Start()
+	for days, want := range map[int]string{
+		400: "", 41: "", 40: "ERROR,DEBUG GET /pay 500", 5: "ERROR,DEBUG GET /pay 500,INFO",
+		1: "ERROR,DEBUG GET /pay 500,INFO,DEBUG",
+	} {
+		span := fmt.Sprintf("-from=%dm -to=%dm", days*24*60+30, days*24*60-30)
+		harness.Eventually(r.T, patience, fmt.Sprintf("the lines of day %d are %q", days, want), func() bool {
+			return r.linesIn(span, `{app="shop"}`) == want
+		})
+	}
+	require.Equal(r, "DEBUG unlabelled", r.lines(`{app="shop", age=""}`))
+	context := r.run("logstore search -since=2d -o=raw -C=3 'age:1 ERROR'")
+	require.Contains(r, context, " INFO\n")
+	require.Contains(r, context, " DEBUG\n")
 }
 
 func undoExpiry(r *recipe) {

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/cluster"
 	"logstore/pkg/compactor"
 	"logstore/pkg/model"
@@ -35,6 +37,9 @@ func (a *App) newCompactor() error {
 		NotLeader: bundles.Resign,
 		Periods:   a.periods, Bucket: func(period int) objstore.Bucket { return index[period] }, Chunks: skipIndexingWriter{a.store, a.logger},
 		Limits: a.limits, Deletes: a.deletes, Retention: a.state.Retention,
+		MayLabel: func(tenant string, stream labels.Labels, m *labels.Matcher) bool {
+			return a.ingestRules.Rules().MayLabel(tenant, stream, m)
+		},
 		Unsettled:     a.state.Retention.Unsettled,
 		UploadIndexes: a.uploadIndexes,
 		AfterPass:     skipIndexes,

@@ -58,6 +58,8 @@ type Deps struct {
 	Bucket func(period int) objstore.Bucket
 	Chunks Chunks
 	Limits *limits.Overrides
+	// MayLabel spares a warning to the selectors that wait for the labels of ingest rules. It may be nil.
+	MayLabel retention.MayLabel
 	// Retention is the home of the retention in force; nil means the bucket of the newest period.
 	Retention objstore.Bucket
 	// Unsettled returns an error while Retention may not be that home; it may be nil.

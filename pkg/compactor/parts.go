@@ -116,6 +116,7 @@ func (c *Compactor) newRetentionState() *retentionState {
 		cfg:       c.cfg,
 		periods:   c.deps.Periods,
 		limits:    c.deps.Limits,
+		mayLabel:  c.deps.MayLabel,
 		bucket:    c.deps.Retention,
 		unsettled: c.deps.Unsettled,
 		chunks:    c.deps.Chunks,

@@ -79,7 +79,7 @@ func (r *retentionState) compare(
 		before:  before,
 		after:   after,
 		tenants: map[string]*tenantTally{},
-		audit:   retention.NewAudit(r.policy()),
+		audit:   retention.NewAudit(r.policy(), r.mayLabel),
 	}
 	var unreadable error
 	for i, listed := range tables {

@@ -16,9 +16,10 @@ import (
 // retentionState decides for each pass what expires. It keeps the schedule (retention_schedule.go) and the last
 // forecast (preview.go). Only readStatus may be called during a pass.
 type retentionState struct {
-	cfg     *Config
-	periods schema.Periods
-	limits  *limits.Overrides
+	cfg      *Config
+	periods  schema.Periods
+	limits   *limits.Overrides
+	mayLabel retention.MayLabel
 	// bucket and unsettled are Deps.Retention and Deps.Unsettled.
 	bucket    objstore.Bucket
 	unsettled func() error

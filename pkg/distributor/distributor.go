@@ -183,7 +183,7 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 	defer d.putValidator(c)
 	c.reset(t.id, lim, d.metrics, d.schema, now)
 	c.client, c.beforeV13 = req.Client, d.cfg.BeforeV13
-	c.split, c.clockSkew = d.split, d.clockSkew
+	c.split, c.clockSkew, c.cache = d.split, d.clockSkew, &d.streams
 	if d.rules != nil {
 		c.rules = d.rules()
 	}

@@ -109,17 +109,18 @@ func (c *validator) otlpEntries(info *streamInfo, entries []wire.PushEntry) []wi
 }
 
 // separateInOrder is separateRecords for a stream that refuses late entries. No record moves past the newest one,
-// because the next export may begin at that time. So equal records of that time stay duplicates.
+// because the next export may begin at that time. So equal records of that time stay duplicates. The records keep their
+// places, by which keepLabelled knows them, until keep sorts them.
 func (c *validator) separateInOrder(entries []wire.PushEntry) []wire.PushEntry {
 	if len(entries) == 0 {
 		return entries
 	}
-	byTime := func(a, b wire.PushEntry) int { return cmp.Compare(a.Timestamp, b.Timestamp) }
-	newest := slices.MaxFunc(entries, byTime).Timestamp
+	newest := slices.MaxFunc(entries, compareTimestamps).Timestamp
 	c.separateRecords(entries)
 	for i := range entries {
 		entries[i].Timestamp = min(entries[i].Timestamp, newest)
 	}
-	slices.SortStableFunc(entries, byTime)
 	return entries
 }
+
+func compareTimestamps(a, b wire.PushEntry) int { return cmp.Compare(a.Timestamp, b.Timestamp) }

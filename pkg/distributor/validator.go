@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"logstore/internal/truncate"
@@ -34,6 +35,10 @@ type validator struct {
 	rules       *ingestrules.Set
 	streamRules ingestrules.Stream
 	completer   completer
+	// labelled divides the valid entries of the current stream, and labelledAs has an index into it for each of them.
+	labelled   []labelledStream
+	labelledAs []int
+	cache      *streamCache
 	// oldest and newest bound the timestamps; before schema there is no period of the schema to store an entry in.
 	oldest, newest, schema int64
 	// beforeV13 is Config.BeforeV13.
@@ -124,13 +129,22 @@ func (c *validator) stream(info *streamInfo, entries []wire.PushEntry) {
 	} else {
 		kept = c.entries(info, entries)
 	}
-	if len(kept) == 0 {
-		return
+	if len(c.labelled) > 0 {
+		c.keepLabelled(info, kept)
+	} else if len(kept) > 0 {
+		c.keep(info, kept, c.keptBytes-before)
+	}
+}
+
+// keep adds a stream with its valid entries, which had a size when they were pushed.
+func (c *validator) keep(info *streamInfo, kept []wire.PushEntry, size int) {
+	if kept[0].Record != nil && !c.limits.UnorderedWrites {
+		slices.SortStableFunc(kept, compareTimestamps) // separateInOrder has moved some records.
 	}
 	c.streams = append(c.streams, writeapi.Stream{Labels: info.labels, Text: info.text, Hash: info.hash, Entries: kept})
-	c.kept = append(c.kept, part{stream: info.text, lines: len(kept), bytes: c.keptBytes - before})
+	c.kept = append(c.kept, part{stream: info.text, lines: len(kept), bytes: size})
 	if c.split != nil {
-		c.split.name(&c.streams[len(c.streams)-1], info, c.tenant, c.limits, c.keptBytes-before, c.now)
+		c.split.name(&c.streams[len(c.streams)-1], info, c.tenant, c.limits, size, c.now)
 	}
 }
 
@@ -159,7 +173,7 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 	c.lines += len(entries)
 	before := c.keptBytes
 	c.completer = completer{validator: c, info: info}
-	hasRules := c.streamRules.HasRules()
+	hasRules, setsLabels := c.streamRules.HasRules(), c.streamRules.SetsLabels()
 	dropped, droppedBytes := 0, 0
 	for i := range entries {
 		e := &entries[i]
@@ -204,6 +218,9 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 			c.discover(info, e)
 		}
 		c.keptBytes += size
+		if setsLabels {
+			c.noteLabels(size)
+		}
 		if kept != i {
 			entries[kept] = *e
 		}

@@ -1,4 +1,4 @@
-// Package ingestrules drops and masks the entries of pushes, by the rules of one file.
+// Package ingestrules drops, masks and labels the entries of pushes, by the rules of one file.
 //
 // Compile turns the rules into a Set, and a Loader keeps the Set up to date with the file. The distributor binds the
 // Set to each stream of a push (Stream), and applies it to each entry before anything else looks at the entry. So
@@ -6,7 +6,8 @@
 // between members have passed a distributor, and do not pass the rules again.
 //
 // Rules run in the order of the file, and each sees the entry as the rules before it left it. Packages syntax and
-// pipeline evaluate match, so a rule selects what the same query would.
+// pipeline evaluate match, so a rule selects what the same query would. A label that a rule sets
+// (set_labels.go) is hidden from later rules: all select by the labels that were sent.
 //
 // Line filters and the searches for literals run over many lines at a time (screen.go).
 //

@@ -65,8 +65,8 @@ func TestReload(t *testing.T) {
 		require.False(t, drops("two"))
 		require.Equal(t, 1.0, testutil.ToFloat64(l.file.Successful))
 		require.NoError(t, testutil.GatherAndCompare(reg, strings.NewReader(`
-# HELP logstore_ingest_rule_bytes_total Total number of bytes that an ingest rule has dropped or masked, or would `+
-			`have in a dry run.
+# HELP logstore_ingest_rule_bytes_total Total number of bytes that an ingest rule has dropped, masked or labelled, `+
+			`or would have in a dry run.
 # TYPE logstore_ingest_rule_bytes_total counter
 logstore_ingest_rule_bytes_total{action="drop",dry_run="false",rule="one"} 6
 logstore_ingest_rule_bytes_total{action="drop",dry_run="false",rule="three"} 0

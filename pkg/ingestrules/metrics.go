@@ -10,9 +10,11 @@ import (
 var (
 	ruleLabels = []string{"rule", "action", "dry_run"}
 	linesDesc  = prometheus.NewDesc("logstore_ingest_rule_lines_total",
-		"Total number of lines that an ingest rule has dropped or masked, or would have in a dry run.", ruleLabels, nil)
+		"Total number of lines that an ingest rule has dropped, masked or labelled, or would have in a dry run.",
+		ruleLabels, nil)
 	bytesDesc = prometheus.NewDesc("logstore_ingest_rule_bytes_total",
-		"Total number of bytes that an ingest rule has dropped or masked, or would have in a dry run.", ruleLabels, nil)
+		"Total number of bytes that an ingest rule has dropped, masked or labelled, or would have in a dry run.",
+		ruleLabels, nil)
 )
 
 func newReloadGauge(reg prometheus.Registerer) prometheus.Gauge {

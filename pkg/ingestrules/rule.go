@@ -20,8 +20,9 @@ import (
 
 // The actions of rules.
 const (
-	Drop = "drop"
-	Mask = "mask"
+	Drop  = "drop"
+	Mask  = "mask"
+	Label = "label"
 )
 
 // anyTenant in Rule.Tenants stands for all tenants, as in the users file.
@@ -40,6 +41,8 @@ type Rule struct {
 	// Detect names the detectors of Mask, and Regex is its own expression.
 	Detect []string `loki:"detect"`
 	Regex  *string  `loki:"regex"`
+	// Labels are those that Label sets.
+	Labels map[string]string `loki:"labels"`
 	// DryRun makes the rule count, and change nothing.
 	DryRun bool `loki:"dry_run"`
 }
@@ -71,12 +74,13 @@ type rule struct {
 	terms []*searchexpr.Term
 	// seed makes the samples of different rules independent.
 	seed uint64
-	// masker is nil for Drop.
+	// masker is only for Mask, and labels, which are sorted by name, only for Label.
 	masker *masker
+	labels []labels.Label
 	total  *total
 }
 
-// total counts what a rule has dropped or masked.
+// total counts what a rule has dropped, masked or labelled.
 type total struct {
 	lines atomic.Int64
 	bytes atomic.Int64
@@ -146,7 +150,7 @@ func (r *rule) compileMatch() error {
 		switch stage := stage.(type) {
 		case *syntax.LineFilter:
 		case *syntax.Search:
-			stage.InRule, stage.Strict = true, r.Action == Drop
+			stage.InRule, stage.Strict = true, r.Action != Mask
 		case *syntax.LabelFilterStage:
 			filtersLabels = true
 		default:
@@ -154,8 +158,8 @@ func (r *rule) compileMatch() error {
 				strings.TrimSpace(stage.String()))
 		}
 	}
-	if filtersLabels && r.Action == Drop {
-		// A comparison such as status < 400 passes a value that is no number, with an error. Such a line is kept.
+	if filtersLabels && r.Action != Mask {
+		// A comparison such as status < 400 passes a value that is no number, with an error. Such a line is spared.
 		noError := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, "__error__", "")}
 		stages = append(stages, &syntax.LabelFilterStage{Filter: noError})
 	}
@@ -165,27 +169,32 @@ func (r *rule) compileMatch() error {
 }
 
 func (r *rule) compileAction(check func(key string, err error)) {
-	onlyFor := func(action, key string, present bool) {
-		if present {
-			check(key, fmt.Errorf("this key is only valid with the action %s: remove it, or write a second rule",
-				action))
-		}
-	}
 	switch r.Action {
 	case Drop:
-		onlyFor(Mask, "detect", r.Detect != nil)
-		onlyFor(Mask, "regex", r.Regex != nil)
 		if r.Keep != nil && !(*r.Keep >= 0 && *r.Keep <= 1) {
 			check("keep", fmt.Errorf("%v is not between 0 and 1: 0.01 keeps one line in a hundred", *r.Keep))
 		}
 	case Mask:
-		onlyFor(Drop, "keep", r.Keep != nil)
 		r.compileMasker(check)
+	case Label:
+		check("labels", r.compileLabels())
 	case "":
-		check("action", errors.New("the action is missing: use drop or mask"))
+		check("action", errors.New("the action is missing: use drop, mask or label"))
+		return
 	default:
-		check("action", fmt.Errorf("unknown action %q: use drop or mask", r.Action))
+		check("action", fmt.Errorf("unknown action %q: use drop, mask or label", r.Action))
+		return
 	}
+	onlyFor := func(action, key string, present bool) {
+		if present && r.Action != action {
+			check(key, fmt.Errorf("this key is only valid with the action %s: remove it, or write a second rule",
+				action))
+		}
+	}
+	onlyFor(Drop, "keep", r.Keep != nil)
+	onlyFor(Mask, "detect", r.Detect != nil)
+	onlyFor(Mask, "regex", r.Regex != nil)
+	onlyFor(Label, "labels", r.Labels != nil)
 }
 
 func (r *rule) compileMasker(check func(key string, err error)) {
@@ -252,8 +261,8 @@ func (s *Set) Masks(tenantID string) bool {
 // Effect is what a rule has done so far, or with DryRun would have done.
 type Effect struct {
 	Rule
-	// Lines counts the dropped or masked entries. Bytes counts the dropped entries with their metadata, or the texts
-	// that masks have replaced.
+	// Lines counts the dropped, masked or labelled entries. Bytes counts these entries with their metadata, or for a
+	// mask the texts that it has replaced.
 	Lines int64
 	Bytes int64
 }

@@ -30,9 +30,11 @@ type Stream struct {
 	hash       uint64
 	storedHash uint64
 	// masked is set once an entry has been masked.
-	masked  bool
-	screen  screen
-	scratch scratch
+	masked bool
+	// labelled has the labels that rules have set for the current entry.
+	labelled []labels.Label
+	screen   screen
+	scratch  scratch
 }
 
 // boundRule is a rule that selects the stream.
@@ -65,6 +67,11 @@ func (s *Stream) Bind(set *Set, tenantID string, stream labels.Labels, hash uint
 // HasRules reports whether a rule selects the stream.
 func (s *Stream) HasRules() bool { return len(s.rules) > 0 }
 
+// SetsLabels reports whether a rule that selects the stream has the action Label.
+func (s *Stream) SetsLabels() bool {
+	return slices.ContainsFunc(s.rules, func(r boundRule) bool { return r.labels != nil })
+}
+
 // Masked reports whether Apply has masked an entry of the stream.
 func (s *Stream) Masked() bool { return s.masked }
 
@@ -90,6 +97,7 @@ func (s *Stream) Release() {
 func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.Pair, kept bool) {
 	e := &entries[index]
 	pushed, masked := *e, s.storedHash != s.hash
+	s.labelled = s.labelled[:0]
 	verdicts := s.screen.verdictsOf(s.rules, entries, index)
 	for i, known := range verdicts {
 		r := &s.rules[i]
@@ -99,6 +107,9 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 		}
 		hasNames := len(e.Metadata) > 0 || e.Record != nil
 		if known == failsFilters || r.masker != nil && !hasNames && r.masker.findsNothing(known) {
+			continue
+		}
+		if r.labels != nil && !slices.ContainsFunc(r.labels, s.lacks) {
 			continue
 		}
 		if known != passesFilters && !r.filters.MatchLine(nil, e.Line, e.Metadata...) {
@@ -120,6 +131,12 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 			if r.mask(e, known, &s.scratch) {
 				clear(verdicts) // They are about the line before the mask.
 				completed, masked = nil, true
+			}
+		case r.labels != nil:
+			r.lines++
+			r.bytes += e.Size()
+			if !r.DryRun {
+				s.label(r.rule)
 			}
 		case r.Keep == nil || !s.sampled(r.rule, &pushed):
 			r.lines++

@@ -13,16 +13,20 @@ import (
 // Audit finds the rules and the overrides of a policy that match no stored stream. Such a setting is often mistyped,
 // and the logs that it was meant to keep expire by the default period.
 type Audit struct {
-	policy Policy
+	policy   Policy
+	mayLabel MayLabel
 	// selectors and tenants are those that have not matched yet.
 	selectors map[string]labels.Selector
 	tenants   map[string]bool
 	sawStream bool
 }
 
-// NewAudit returns the audit of a policy that has seen no stream.
-func NewAudit(p Policy) *Audit {
-	a := &Audit{policy: p, selectors: map[string]labels.Selector{}, tenants: map[string]bool{}}
+// MayLabel reports whether an ingest rule may give new lines of a stream a label that a matcher accepts.
+type MayLabel func(tenant string, stream labels.Labels, m *labels.Matcher) bool
+
+// NewAudit returns the audit of a policy that has seen no stream. mayLabel may be nil.
+func NewAudit(p Policy, mayLabel MayLabel) *Audit {
+	a := &Audit{policy: p, mayLabel: mayLabel, selectors: map[string]labels.Selector{}, tenants: map[string]bool{}}
 	add := func(r Rules) {
 		for _, s := range r.Streams {
 			if matchers, err := syntax.ParseMatchers(s.Selector); err == nil {
@@ -45,8 +49,11 @@ func (a *Audit) Open() bool { return len(a.selectors)+len(a.tenants) > 0 }
 func (a *Audit) See(tenant string, stream labels.Labels) {
 	a.sawStream = true
 	delete(a.tenants, tenant)
+	neverMatches := func(m *labels.Matcher) bool {
+		return !m.Matches(stream.Get(m.Name)) && (a.mayLabel == nil || !a.mayLabel(tenant, stream, m))
+	}
 	for _, s := range a.policy.For(tenant).Streams {
-		if matchers, open := a.selectors[s.Selector]; open && matchers.Matches(stream) {
+		if matchers, open := a.selectors[s.Selector]; open && !slices.ContainsFunc(matchers, neverMatches) {
 			delete(a.selectors, s.Selector)
 		}
 	}

@@ -23,3 +23,9 @@ test('a scope narrows searches and each selector of LogQL', () => {
   ])
     assert.equal(inScope(query, ['env="p"']), want);
 });
+
+test('the context of a line ignores the label retention, unless it is the only one', async () => {
+  const { streamSelector } = await source('explore/lines/scopes.ts');
+  assert.equal(streamSelector({ labels: { app: 'shop', pod: 'a', retention: 'long' } }), '{app="shop", pod="a"}');
+  assert.equal(streamSelector({ labels: { retention: 'long' } }), '{retention="long"}');
+});

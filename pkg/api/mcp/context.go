@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/ingestrules"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -50,11 +51,12 @@ func (c *call) withContext(ctx context.Context, match entry, n int) (excerpt, er
 	return excerpt{before: before[max(0, len(before)-n):], match: match, after: after[:min(len(after), n)]}, nil
 }
 
-// streamOf returns the query for the stream of an entry, with all of its shards, but without streams of further labels.
+// streamOf returns the query for the stream of an entry, with all of its shards and retentions, but without streams of
+// further labels.
 func (c *call) streamOf(ctx context.Context, e entry) (*syntax.LogQuery, error) {
 	stream := &syntax.LogQuery{}
 	require := func(name string) {
-		if !strings.HasSuffix(name, "_shard__") {
+		if !strings.HasSuffix(name, "_shard__") && name != ingestrules.RetentionLabel {
 			m := labels.MustNewMatcher(labels.MatchEqual, name, e.Origin.Stream.Get(name))
 			stream.Matchers = append(stream.Matchers, m)
 		}

@@ -72,12 +72,16 @@ func TestCursorOfAnotherQueryOrWithATypo(t *testing.T) {
 func TestContext(t *testing.T) {
 	s := newStore(t)
 	for i, at := range []float64{-2, -1, 1, 1, 1, 2, 3} {
-		s.add(service("web"), at, "info", fmt.Sprint("step ", i))
+		stream := service("web")
+		if i == 1 {
+			stream = service("web", "retention", "short")
+		}
+		s.add(stream, at, "info", fmt.Sprint("step ", i))
 		s.add(service("web", "pod", "other"), at, "info", "of a stream with a further label")
 	}
 	require.Equal(t, []string{
 		"--",
-		`  07:59:59.000 info "step 1"`,
+		`  07:59:59.000 info {retention="short"} "step 1"`,
 		`  08:00:01.000 info "step 2"`,
 		`> 08:00:01.000 info "step 3"`,
 		`  08:00:01.000 info "step 4"`,

@@ -37,6 +37,11 @@ func previewExpiry(ctx context.Context, cfg *config.Config) (*compactor.Expiry, 
 		return nil, nil
 	}
 
+	rules, err := set.IngestRules.Read()
+	if err != nil {
+		return nil, err
+	}
+
 	defer removeCreated(set.Directories())()
 	buckets, err := bucketset.New(cfg, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	if err != nil {
@@ -63,11 +68,12 @@ func previewExpiry(ctx context.Context, cfg *config.Config) (*compactor.Expiry, 
 	defer os.RemoveAll(set.Compactor.Directory)
 	budget := diskbudget.New(diskbudget.Deps{Space: filesystem.DiskSpace})
 	c, err := compactor.New(set.Compactor, compactor.Deps{
-		Periods: set.Periods,
-		Bucket:  func(period int) objstore.Bucket { return index[period] },
-		Chunks:  chunks,
-		Limits:  overrides,
-		Disks:   func() ([]retention.Disk, error) { return set.ChunkDisks(budget, func() int64 { return 0 }) },
+		Periods:  set.Periods,
+		Bucket:   func(period int) objstore.Bucket { return index[period] },
+		Chunks:   chunks,
+		Limits:   overrides,
+		MayLabel: rules.MayLabel,
+		Disks:    func() ([]retention.Disk, error) { return set.ChunkDisks(budget, func() int64 { return 0 }) },
 	})
 	if err != nil {
 		return nil, err

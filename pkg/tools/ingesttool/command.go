@@ -24,8 +24,8 @@ func Command() *cli.Command {
 		Name:    "test",
 		Args:    "RULES LOGFILE",
 		Summary: "show what a file of ingest rules does to the lines of a log file",
-		Help: `It needs no running store. It prints the first lines that each rule drops or masks, and then
-the number of lines and bytes that each rule affects.
+		Help: `It needs no running store. It prints the first lines that each rule drops, masks or labels, and
+then the number of lines and bytes that each rule affects.
 
 LOGFILE may be compressed; - is the standard input. Each line is one entry.
 
@@ -39,7 +39,7 @@ Without -label, every rule's selector is assumed to match. Without -org-id, ever
 	}
 	return &cli.Command{
 		Name:    "ingest-rules",
-		Summary: "test the rules that drop and mask pushed lines (logstore.ingest_rules.file)",
+		Summary: "test the rules that drop, mask and label pushed lines (logstore.ingest_rules.file)",
 		Sub:     []*cli.Command{test},
 	}
 }

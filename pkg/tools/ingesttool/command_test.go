@@ -84,3 +84,9 @@ func TestBadInput(t *testing.T) {
 	_, notes = run(t, cli.ExitFailure, rules, rules+".missing")
 	require.Contains(t, notes, "file.missing")
 }
+
+func TestReportShowsNewLabels(t *testing.T) {
+	const rules = `rules: [{name: debug, match: '{app="a"} |= "debug"', action: label, labels: {app: b, days: 3}}]`
+	out, _ := run(t, cli.ExitOK, "-label=app=a", writeFile(t, rules), writeFile(t, logText))
+	require.Contains(t, out, `line 2, labelled {days="3"} by debug: level=debug`)
+}

@@ -4,8 +4,11 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"maps"
 	"strconv"
 	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/ingestrules"
 	"logstore/pkg/tools/cli"
@@ -55,7 +58,7 @@ func (r *report) add(e logfile.Entry, t *trial) error {
 	example := false
 	for i, effect := range t.after {
 		if effect.Lines > t.before[i].Lines {
-			actions = append(actions, pastTense(effect.Rule)+" by "+effect.Name)
+			actions = append(actions, pastTense(effect.Rule, t)+" by "+effect.Name)
 			example = example || effect.Lines <= r.examples
 		}
 	}
@@ -66,10 +69,17 @@ func (r *report) add(e logfile.Entry, t *trial) error {
 	return err
 }
 
-func pastTense(rule ingestrules.Rule) string {
+func pastTense(rule ingestrules.Rule, t *trial) string {
 	done := "dropped"
-	if rule.Action == ingestrules.Mask {
+	switch rule.Action {
+	case ingestrules.Mask:
 		done = "masked"
+	case ingestrules.Label:
+		set := maps.Clone(rule.Labels)
+		maps.DeleteFunc(set, func(name, value string) bool { // A rule replaces no label.
+			return t.kept && t.stream.Has(name) && t.stream.Get(name) != value
+		})
+		done = "labelled " + labels.FromMap(set).String()
 	}
 	if rule.DryRun {
 		return "would be " + done

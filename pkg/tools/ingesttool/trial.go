@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/distributor"
 	"logstore/pkg/ingestrules"
@@ -23,9 +24,10 @@ type trial struct {
 	labels      string
 	metadata    []model.Pair
 
-	// kept is set if the last line has reached the ingester, and stored is that line.
+	// kept is set if the last line has reached the ingester, stored is that line, and stream has its labels.
 	kept   bool
 	stored []byte
+	stream labels.Labels
 	// before and after are the effects of the rules before and after the last line.
 	before []ingestrules.Effect
 	after  []ingestrules.Effect
@@ -61,6 +63,7 @@ func (t *trial) push(ctx context.Context, e logfile.Entry) error {
 // Push implements distributor.Ingester.
 func (t *trial) Push(_ context.Context, _ string, streams []writeapi.Stream) error {
 	t.kept, t.stored = true, append(t.stored[:0], streams[0].Entries[0].Line...)
+	t.stream = streams[0].Labels
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/ingestrules"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/tools/cli"
@@ -44,7 +45,9 @@ func newContextWriter(
 		return nil, err
 	}
 	n.names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(n.names))),
-		func(name string) bool { return name == writeapi.ShardLabel || name == "__name__" })
+		func(name string) bool {
+			return name == writeapi.ShardLabel || name == ingestrules.RetentionLabel || name == "__name__"
+		})
 	if q, err := syntax.ParseLog(r.Query); err == nil && slices.ContainsFunc(q.Stages, n.hidesStream) {
 		return nil, cli.Usagef("-A, -B and -C find the stream of a match by its labels, which a drop, keep or " +
 			"label_format stage changes: remove that stage, and choose labels with -include-label or -exclude-label")
