@@ -76,10 +76,11 @@ func pushBody(lines []*line, variant string) []byte {
 	var streams []*jsonStream
 	byLabels := map[string]*jsonStream{}
 	for _, l := range lines {
-		s := byLabels[l.Stream.String()]
+		sent := l.sentStream()
+		s := byLabels[sent.String()]
 		if s == nil {
-			s = &jsonStream{Stream: l.Stream.Map()}
-			byLabels[l.Stream.String()], streams = s, append(streams, s)
+			s = &jsonStream{Stream: sent.Map()}
+			byLabels[sent.String()], streams = s, append(streams, s)
 		}
 		metadata := map[string]string{}
 		for _, p := range l.Metadata {

@@ -32,6 +32,8 @@ type Config struct {
 	Schema string `json:",omitempty"`
 	// Levels is limits_config.discover_log_levels.
 	Levels bool `json:",omitempty"`
+	// Labelling turns on the ingest rules that give lines a retention (erasure_test.go).
+	Labelling bool `json:",omitempty"`
 	// Bucket is "s3", "shared" for a directory that all members mount, or "local" for a directory on the disk of
 	// the only member.
 	Bucket        string
@@ -71,6 +73,8 @@ type Config struct {
 	keptFrom time.Time
 	// wasCluster is set when a single store takes the place of a cluster. It keeps the label of that cluster.
 	wasCluster bool
+	// labelRulesPath is the file with the rules of Labelling.
+	labelRulesPath string
 }
 
 func (c *Config) cancelPeriod() time.Duration { return cmp.Or(c.CancelPeriod, 10*time.Second) }
@@ -276,6 +280,13 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 	if c.RetentionOfA > 0 {
 		rule := map[string]any{"selector": `{app="a"}`, "period": seconds(c.RetentionOfA)}
 		keys["limits_config.retention_stream"] = []any{rule}
+	}
+	if c.Labelling {
+		keys["logstore.ingest_rules.file"] = c.labelRulesPath
+		keys["limits_config.retention_stream"] = []any{
+			map[string]any{"selector": `{retention="long"}`, "period": seconds(labelledPeriods["long"])},
+			map[string]any{"selector": `{retention="short"}`, "period": seconds(labelledPeriods["short"])},
+		}
 	}
 	for _, k := range cacheKeys {
 		kind := c.Caches[k.name]

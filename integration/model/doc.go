@@ -38,6 +38,9 @@
 // In the histories of TestModel/power all members lose their power at once, and with it every byte of their write-ahead
 // logs and every change of a bucket in a directory that was not synced (power_test.go, unsynced_test.go).
 //
+// In the histories of TestModel/erasure ingest rules give lines a label, and with it their retention, by their level.
+// Delete requests have searches (erasure_test.go).
+//
 // In the histories of TestModel/busy the pushes never pause. Each flush, delete request, expiry and restart must end
 // within a bound. Then one member after the other loses its replicas, and no operator flushes (busy_test.go).
 //

@@ -214,6 +214,9 @@ func (d *drawer) delete(tenant string, window int) {
 	q := &Query{Tenant: tenant, Window: window, Skip: oneOf(d.Rand, 0, 0, 4*time.Minute)}
 	q.Until = oneOf(d.Rand, 0, 0, 0, 5*time.Minute)
 	q.Text = d.logql.Selector() + oneOf(d.Rand, "", " |= `7`", " |= `level`", " != `n`", " | trace=`t1`", " |~ `[0-3]`")
+	if d.cfg.Labelling {
+		d.asSearch(q)
+	}
 	d.add(Op{Kind: opDelete, Members: d.one(), Query: q})
 }
 

@@ -20,6 +20,9 @@ type Expiry struct {
 
 // retention returns the retention period of a line, 0 if it has none.
 func (e *Expiry) retention(l *line) time.Duration {
+	if period, ok := labelledPeriods[l.Stream.Get(retentionLabel)]; ok {
+		return period
+	}
 	if e.RetentionOfA > 0 && l.Stream.Get("app") == "a" {
 		return e.RetentionOfA
 	}

@@ -123,6 +123,8 @@ type Query struct {
 	// Tenant is a viewer: one or several tenants, and perhaps a label policy.
 	Tenant string
 	Text   string
+	// Search is what a delete request sends in place of Text, which is its LogQL.
+	Search string `json:",omitempty"`
 	// Window is the time that the query covers, or allWindows. Skip is left out at its beginning. A log query, a
 	// catalogue or a delete request ends at Until after the beginning of the window, unless Until is 0.
 	Window   int

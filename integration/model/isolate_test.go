@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"sync"
 	"syscall"
 	"testing"
@@ -128,6 +129,10 @@ func TestIsolated(t *testing.T) {
 	}
 	if h.Config.ShortForms {
 		shipper.MinShortened = 1
+	}
+	if h.Config.Labelling {
+		// Members reload their ingest rules on this signal. Its first handler cannot be installed on virtual time.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}
 	t.Chdir(dir)
 	synctest.Test(t, func(*testing.T) {

@@ -105,6 +105,9 @@ func (p *process) Write(line []byte) (int, error) {
 
 // start runs a process on the member's disk. It does not wait until the process is ready.
 func (w *world) start(m *member, alone bool) {
+	if w.cfg.Labelling && w.cfg.labelRulesPath == "" {
+		w.writeLabelRules()
+	}
 	text, err := w.cfg.file(m, w.bucketDir(m), alone)
 	w.must(err)
 	setup := w.load(m, text)

@@ -35,6 +35,7 @@ const (
 	historiesOfBackups   = 3
 	historiesOfStops     = 4
 	historiesOfPower     = 6
+	historiesOfErasure   = 4
 	historiesOfShortcuts = 6
 )
 
@@ -58,7 +59,7 @@ func TestModel(t *testing.T) {
 	shortcuts := &shortcutTable{rows: map[string]map[string]int{}}
 	t.Cleanup(func() {
 		shortcuts.check(t, historiesOfFaults+historiesOfChanges+historiesOfState+historiesOfBackups+
-			historiesOfStops+historiesOfPower+historiesOfShortcuts)
+			historiesOfStops+historiesOfPower+historiesOfErasure+historiesOfShortcuts)
 	})
 
 	t.Run("shortcuts", func(t *testing.T) {
@@ -95,6 +96,12 @@ func TestModel(t *testing.T) {
 	t.Run("power", func(t *testing.T) {
 		runSeeds(t, shortcuts, historiesOfPower, drawPowerFailures, []string{
 			"power failures with one replica", "power failures with several replicas", "unsynced objects dropped",
+		})
+	})
+	t.Run("erasure", func(t *testing.T) {
+		runSeeds(t, shortcuts, historiesOfErasure, drawErasure, []string{
+			"searches that delete lines", "delete requests processed",
+			"lines seen expired", "lines that outlive others by their label",
 		})
 	})
 	t.Run("changes", func(t *testing.T) {

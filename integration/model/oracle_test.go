@@ -162,14 +162,14 @@ func (o *oracle) linesOf(b *Batch) []*line {
 		// The nanoseconds make the timestamp unique, and keep it away from the full seconds where ranges begin and end.
 		at := from.Add(time.Duration(r.Int64N(int64(to.Sub(from))))).Truncate(time.Second)
 		unique := time.Duration(2+r.IntN(996))*time.Millisecond + time.Duration(seed*maxBatch+i)
-		e := nextEntry()
+		e := o.asStored(nextEntry())
 		e.Timestamp = at.Add(unique).UnixNano()
 		if b.Tied {
 			e.Timestamp = []time.Time{from, to}[i%2].Add(time.Second).UnixNano()
 		}
 		if b.Edges {
 			// Another batch may have the same entry on the edge. No batch becomes empty for that.
-			edge := o.onEdge(r, e, b, lines)
+			edge := o.asStored(o.onEdge(r, e, b, lines))
 			if len(lines) > 0 || o.find(b.Tenant, edge.Timestamp, identityOf(&edge)) == nil {
 				e = edge
 			}

@@ -49,13 +49,14 @@ func exportBody(lines []*line) []byte {
 	var streams []*otlpStream
 	byLabels := map[string]*otlpStream{}
 	for _, l := range lines {
-		s := byLabels[l.Stream.String()]
+		sent := l.sentStream()
+		s := byLabels[sent.String()]
 		if s == nil {
 			s = &otlpStream{}
-			l.Stream.Range(func(label labels.Label) {
+			sent.Range(func(label labels.Label) {
 				s.Resource.Attributes = append(s.Resource.Attributes, otlpAttribute{label.Name, otlpValue{label.Value}})
 			})
-			byLabels[l.Stream.String()], streams = s, append(streams, s)
+			byLabels[sent.String()], streams = s, append(streams, s)
 		}
 		record := otlpRecord{Time: strconv.FormatInt(l.Timestamp, 10), Body: otlpValue{l.Line}}
 		for _, p := range l.Metadata {

@@ -62,11 +62,17 @@ func (w *world) delete(m *member, q *Query) {
 	w.must(err)
 	wasCalm := w.calm()
 	params := url.Values{"query": {q.Text}, "start": {fmt.Sprint(from.Unix())}, "end": {fmt.Sprint(to.Unix())}}
+	if q.Search != "" {
+		params.Del("query")
+		params.Set("search", q.Search)
+	}
 	r := w.send(m, q.Tenant, http.MethodPost, deletePath, params, nil)
 	w.trace("delete at %s: %s", m, r)
 	if q.Window == liveWindow {
 		// An end in the current second reaches up to the moment of the request. Only later pushes have such lines.
 		to = time.Now().Add(time.Millisecond)
+	} else if q.Search != "" {
+		to = to.Add(-time.Nanosecond) // The range of a search excludes its end.
 	}
 	request := &deleteRequest{
 		tenant: q.Tenant,
@@ -82,6 +88,9 @@ func (w *world) delete(m *member, q *Query) {
 		w.fail(refused, "%s refuses a delete request: %s", m, r)
 	}
 	w.oracle.deleted(request)
+	if q.Search != "" && len(request.hidStored) > 0 {
+		w.count("searches that delete lines")
+	}
 	if wasCalm && w.calm() {
 		w.allKnowDeletes()
 	}
@@ -146,6 +155,9 @@ func (w *world) checkCompactorDone() {
 	for _, tenant := range tenants {
 		visible, _ := w.list(w.members[0], tenant, allWindows)
 		for _, l := range visible {
+			if w.cfg.Labelling && time.Since(time.Unix(0, l.Timestamp)) > w.cfg.Retention {
+				w.count("lines that outlive others by their label")
+			}
 			if period := w.cfg.retention(l); period > 0 && time.Since(time.Unix(0, l.Timestamp)) > period+day {
 				w.fail(stuck, "retention has not removed %s", l)
 			}
