@@ -82,7 +82,9 @@ func TestRuler(t *testing.T) {
 	})
 	fired := time.Now()
 	sent := received(t, am, time.Time{})
-	require.Equal(t, map[string]string{"alertname": "ManyErrors", "app": "web", "severity": "page", "cluster": "one"}, sent.Labels)
+	require.Equal(t, map[string]string{
+		"alertname": "ManyErrors", "app": "web", "severity": "page", "cluster": "one", "__tenant_id__": harness.RulerTenant,
+	}, sent.Labels)
 	require.Regexp(t, `^web has \d+ errors$`, sent.Annotations["summary"])
 	require.Regexp(t, `^http://store\.example/explore\?left=.*sum\+by`, sent.GeneratorURL)
 

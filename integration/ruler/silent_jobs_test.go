@@ -40,7 +40,9 @@ func TestSilentJob(t *testing.T) {
 	harness.Request(t, p, http.MethodPost, "/loki/api/v1/rules/ns", silentJobsGroup, http.StatusAccepted)
 
 	sent := received(t, am, time.Now().Add(10*time.Minute))
-	require.Equal(t, map[string]string{"alertname": "JobSilent", "job": "invoices", "cluster": "one"}, sent.Labels)
+	require.Equal(t, map[string]string{
+		"alertname": "JobSilent", "job": "invoices", "cluster": "one", "__tenant_id__": harness.RulerTenant,
+	}, sent.Labels)
 	require.Regexp(t, `^invoices: 1d 6h \d+m \d+s since run 2$`, sent.Annotations["summary"])
 	require.Contains(t, sent.GeneratorURL, "unwrap+__timestamp__")
 

@@ -4,6 +4,10 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/model"
+	"logstore/pkg/querier/fanout"
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
 	"logstore/pkg/ruler/rules"
@@ -65,10 +69,24 @@ func (a *App) outgoingAlert(tenant string, alert *rules.DueAlert) alertmanager.A
 		link = ruler.ExploreURL(a.set.Ruler.ExternalURL, a.set.Rules.DataSource, tenant, alert.Link)
 	}
 	return alertmanager.Alert{
-		Labels:       alert.Labels,
+		Labels:       outgoingLabels(tenant, &alert.Alert),
 		Annotations:  alert.Annotations,
 		StartsAt:     alert.FiredAt,
 		EndsAt:       cmp.Or(alert.ResolvedAt, alert.ValidUntil),
 		GeneratorURL: link,
 	}
+}
+
+// outgoingLabels adds the tenant, if there is one, to the labels of an alert. Alertmanager identifies alerts by their
+// labels, so equal rules of two tenants would resolve each other's alerts. A rule cannot choose the label. A stream
+// label of that name may tell two alerts apart, so it is renamed, as in a query of several tenants.
+func outgoingLabels(tenant string, alert *rules.Alert) labels.Labels {
+	if tenant == "" {
+		return alert.Labels
+	}
+	b := labels.NewBuilder(alert.Labels)
+	if alert.Labels.Get(model.TenantLabel) != alert.Series.Get(model.TenantLabel) {
+		b.Del(model.TenantLabel)
+	}
+	return fanout.OfTenant(b, b.Labels(), tenant)
 }

@@ -14,10 +14,12 @@ export function timeText(time: string): string {
   return text.slice(0, 10) === local(Date.now()).slice(0, 10) ? clockText(Date.parse(time)) : text.slice(5, 16);
 }
 
-// Silence opens Alertmanager's form for a new silence, with a matcher for each label.
+// Silence opens Alertmanager's form for a new silence, with a matcher for each label and for the tenant.
 export function Silence({ labels, what }: { labels: Labels; what: string }) {
-  const alertmanager = useFeatures()?.alertmanager_url;
-  const matchers = Object.entries(labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
+  const { alertmanager_url: alertmanager, tenant } = useFeatures() ?? {};
+  // The store ignores what follows a colon in the ID of a tenant.
+  const sent = { ...labels, ...(tenant && { __tenant_id__: tenant.split(':')[0] }) };
+  const matchers = Object.entries(sent).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
   return alertmanager ? (
     <a
       class="b tiny quiet"
