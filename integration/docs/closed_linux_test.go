@@ -44,8 +44,9 @@ func TestReadmeKeepsOtherMachinesOut(t *testing.T) {
 	const rebound = "-A Mozilla/5.0 -H Host:evil.test:3100"
 	for _, c := range []struct{ command, outside, ipv6, rebound, log string }{
 		{"logstore", closed, "200", "403", "addresses=127.0.0.1:3100,[::1]:3100 to_open="},
-		{"logstore -config.file=/etc/logstore.yaml", closed, closed, "200", "addresses=127.0.0.1:3100 to_open="},
-		{"LOGSTORE_IMAGE=1 logstore -common.path-prefix=data", "200", "200", "200", "everybody on the network"},
+		{"logstore -config.file=/etc/logstore.yaml", closed, closed, "403", "addresses=127.0.0.1:3100 to_open="},
+		{"logstore -server.http-listen-address=localhost", closed, closed, "403", "addresses=127.0.0.1:3100 to_open="},
+		{"LOGSTORE_IMAGE=1 logstore -common.path-prefix=data", "200", "200", "403", "everybody on the network"},
 		{"LOGSTORE_IMAGE=1 logstore " + inDocker[1], "200", "200", "200", "everybody on the network"},
 		{"ip addr del ::1/128 dev lo; logstore", closed, closed, "403", "addresses=127.0.0.1:3100 to_open="},
 	} {

@@ -65,6 +65,11 @@ func UsesCopiedConfig(args []string) bool {
 	return len(args) == 0 && InImage() && !hasLokiMount(readMounts()) && isReplaced(readConfig())
 }
 
+// IsUnconfigured reports whether the process runs in the image, with no configuration file or with the image's own.
+func IsUnconfigured(file string) bool {
+	return InImage() && (file == "" || file == lokiConfig && !isReplaced(readConfig()))
+}
+
 // IsMounted reports whether a volume is mounted at a directory, or below it.
 func IsMounted(dir string) bool { return hasMount(readMounts(), dir) }
 

@@ -68,8 +68,6 @@ type Config struct {
 	OpenMetrics bool
 	// AllowedOrigins are hosts of web pages that are treated as same-origin.
 	AllowedOrigins []string
-	// LocalHostsOnly refuses browsers whose Host is neither local, nor an address, nor in AllowedOrigins.
-	LocalHostsOnly bool
 	// LogRequests logs every request at level info instead of debug.
 	LogRequests bool
 	// StrictReads makes all requests fail rather than warn of missing lines. Without it only some clients' requests do.
@@ -212,6 +210,8 @@ type API struct {
 	// tails ends when CloseTails is called. Exports end with it, too.
 	tails      context.Context
 	closeTails context.CancelFunc
+	// refusesForeignHosts is set by RefuseForeignHosts.
+	refusesForeignHosts bool
 }
 
 // New returns the handler of all routes.

@@ -12,9 +12,12 @@ import (
 
 var errRebound = &statusError{
 	status: http.StatusForbidden,
-	text: "a web page with a non-local host name may not call a store on the loopback address: use localhost, " +
-		"or add the page's host and port to logstore.allowed_origins",
+	text: "a web page with a non-local host name may not call this store over plain HTTP: use localhost, an IP " +
+		"address or HTTPS, or add the page's host and port to logstore.allowed_origins",
 }
+
+// localDomains have only names that no stranger can register.
+var localDomains = []string{".localhost", ".local", ".internal", ".home.arpa"}
 
 // isForeignHost reports whether a stranger may have made the name in a Host header point to the loopback address (DNS
 // rebinding). The browser then takes the store for the server of the stranger's page, and lets that page read. Only
@@ -23,16 +26,28 @@ func (a *API) isForeignHost(host string) bool {
 	nameOf := func(page *url.URL) string { return strings.ToLower(strings.TrimSuffix(page.Hostname(), ".")) }
 	name := nameOf(&url.URL{Host: host})
 	isListed := slices.ContainsFunc(a.cfg.AllowedOrigins, func(s string) bool { return nameOf(listedPage(s)) == name })
-	return net.ParseIP(name) == nil && !strings.HasSuffix("."+name, ".localhost") && !isListed
+	isLocal := slices.ContainsFunc(localDomains, func(domain string) bool { return strings.HasSuffix(name, domain) })
+	return strings.Contains(name, ".") && net.ParseIP(name) == nil && !isLocal && !isListed
 }
 
-// serveRoute passes a request to its route, unless Config.LocalHostsOnly forbids it.
+// RefuseForeignHosts makes all routes refuse the pages that may have come by DNS rebinding. Call it before ServeHTTP.
+func (a *API) RefuseForeignHosts() { a.refusesForeignHosts = true }
+
+// serveRoute passes a request to its route, unless RefuseForeignHosts forbids it.
 func (a *API) serveRoute(w http.ResponseWriter, r *http.Request) {
-	if a.cfg.LocalHostsOnly && a.isForeignHost(r.Host) && mayBeBrowser(r) {
+	if a.refusesForeignHosts && a.isForeignHost(r.Host) && mayBeBrowser(r) && !isFromSecurePage(r) {
 		writeError(w, r, errRebound)
 		return
 	}
 	a.mux.ServeHTTP(w, r)
+}
+
+// isFromSecurePage reports whether a page came by HTTPS, so that its name was not rebound. Over plain HTTP, browsers
+// send no Sec-Fetch-Site to a foreign name. Some send none for any websocket, but no secure page can open a plain one.
+func isFromSecurePage(r *http.Request) bool {
+	origin := r.Header.Get("Origin")
+	return r.Header.Get("Sec-Fetch-Site") != "" && !strings.HasPrefix(origin, "http://") ||
+		isUpgrade(r) && strings.HasPrefix(origin, "https://")
 }
 
 // mayBeBrowser also recognises a page that calls its own origin, for which some browsers let it choose User-Agent. It

@@ -13,8 +13,8 @@ func TestLocalHostsOnly(t *testing.T) {
 	cfg := api.DefaultConfig
 	cfg.AllowedOrigins = []string{"friend.test:3100"}
 	anyHost := apiWith(t, cfg, nil)
-	cfg.LocalHostsOnly = true
 	a := apiWith(t, cfg, nil)
+	a.RefuseForeignHosts()
 
 	browsers := [][]string{
 		{"User-Agent", chrome},
@@ -29,7 +29,9 @@ func TestLocalHostsOnly(t *testing.T) {
 		}
 		for host, want := range map[string]int{
 			"localhost:3100": 200, "LOCALHOST.": 200, "logs.localhost": 200, "127.0.0.1:3100": 200, "[::1]:3100": 200,
-			"friend.test:3100": 200, "localhost.evil.test": 403, "127.0.0.1.evil.test": 403, "evillocalhost": 403,
+			"friend.test:3100": 200, "localhost.evil.test": 403, "127.0.0.1.evil.test": 403, "a.evillocalhost": 403,
+			"nas:3100": 200, "nas.local": 200, "host.docker.internal:3100": 200, "NAS.home.arpa.": 200,
+			"local.evil.test": 403, "a.notinternal": 403, "evilhome.arpa": 403,
 		} {
 			require.Equal(t, want, ask(a, "GET", "http://"+host+"/ui/", "", "", headers...).Code, host)
 			require.Equal(t, http.StatusOK, ask(anyHost, "GET", "http://"+host+"/ui/", "", "", headers...).Code, host)
@@ -41,6 +43,23 @@ func TestLocalHostsOnly(t *testing.T) {
 	} {
 		require.Equal(t, http.StatusOK, ask(a, "GET", "http://logs.test/metrics", "", "", script...).Code, script)
 	}
+}
+
+func TestSecurePagesMayHaveAnyName(t *testing.T) {
+	a := apiWith(t, api.DefaultConfig, nil)
+	a.RefuseForeignHosts()
+	f := func(want int, headers ...string) {
+		t.Helper()
+		w := ask(a, "GET", "http://logs.test/metrics", "", "", append(headers, "User-Agent", chrome)...)
+		require.Equal(t, want, w.Code, headers)
+	}
+	f(http.StatusOK, "Sec-Fetch-Site", "none")
+	f(http.StatusOK, "Sec-Fetch-Site", "same-origin", "Origin", "https://logs.test")
+	f(http.StatusOK, "Upgrade", "websocket", "Origin", "https://logs.test")
+	f(http.StatusForbidden, "Sec-Fetch-Site", "same-origin", "Origin", "http://logs.test")
+	f(http.StatusForbidden, "Upgrade", "websocket", "Origin", "http://logs.test")
+	f(http.StatusForbidden, "Origin", "https://logs.test") // A secure page may submit a form over plain HTTP.
+	f(http.StatusForbidden, "X-Forwarded-Proto", "https")
 }
 
 // TestAllowedOriginBehindAProxy follows the advice of the refusal. The proxy drops the port, as nginx's $host does.
@@ -58,8 +77,9 @@ func TestAllowedOriginBehindAProxy(t *testing.T) {
 		{allowed: "logs.test:443", origin: "http://logs.test", isRefused: true},
 	} {
 		cfg := api.DefaultConfig
-		cfg.LocalHostsOnly, cfg.AllowedOrigins = true, []string{c.allowed}
+		cfg.AllowedOrigins = []string{c.allowed}
 		a := apiWith(t, cfg, nil)
+		a.RefuseForeignHosts()
 		require.Equal(t, http.StatusOK, ask(a, "GET", "http://logs.test/ui/", "", "", "User-Agent", chrome).Code, c)
 		w := ask(a, "POST", "http://logs.test/loki/api/v1/push", "", "a",
 			"User-Agent", chrome, "Origin", c.origin, "Sec-Fetch-Site", "same-site")

@@ -18,6 +18,7 @@ import (
 	"logstore/internal/certs"
 	"logstore/internal/cpupool"
 	"logstore/internal/diskbudget"
+	"logstore/internal/imageargs"
 	"logstore/internal/imagehealth"
 	"logstore/internal/membudget"
 	"logstore/internal/server"
@@ -339,6 +340,12 @@ func (a *App) listen() (*server.Server, error) {
 	s, err := server.Listen(cfg, a.api, a.api.CloseTails, a.logger.With("component", "http"))
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen for HTTP on %s (server.http_listen_address, server.http_listen_port): %w", cfg.Address, err)
+	}
+	// The image cannot see where its port is published. Without a file of its user, that is usually loopback.
+	file, _ := a.cfg.Source()
+	isLocal := !reachableFromNetwork(s.Addr()) || imageargs.IsUnconfigured(file)
+	if a.cfg.ChoseLoopback() || isLocal && a.auth == nil {
+		a.api.RefuseForeignHosts()
 	}
 	return s, nil
 }

@@ -94,7 +94,6 @@ func (m *builder) server() {
 	override(&m.API.MaxForm, int64(cfg.Frontend.MaxBodySize))
 	m.API.StrictReads, m.API.ReadOnly = cfg.Logstore.StrictReads, cfg.Logstore.ReadOnly
 	m.API.AllowedOrigins = cfg.Logstore.AllowedOrigins
-	m.API.LocalHostsOnly = cfg.ChoseLoopback()
 	m.API.OpenMetrics, m.API.WriteTimeout = cfg.Logstore.Auth.OpenMetrics, s.HTTPServerWriteTimeout
 	m.API.CompressResponses, m.API.LogRequests = cfg.Frontend.CompressResponses, s.LogRequestAtInfoLevel
 	m.API.MultiTenantQueries = cfg.Querier.MultiTenantQueriesEnabled || cfg.Logstore.AllTenantsQueries
