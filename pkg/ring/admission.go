@@ -42,6 +42,10 @@ func (p process) claim() []string {
 	return []string{"ring", p.id, p.addr, strconv.FormatUint(p.incarnation, 10)}
 }
 
+// removalClaim is proved by the member that removes a process. It differs from claim, so a copy of that proof cannot
+// list the process.
+func (p process) removalClaim() []string { return append(p.claim(), "left") }
+
 // candidate is a process that has not proved the secret.
 type candidate struct {
 	entry    memberEntry // empty for a member without tokens
@@ -62,9 +66,24 @@ func (r *Ring) isProved(p process, build string) bool {
 	return r.cfg.Keys.Secret == "" || r.cfg.Keys.Verify(proof, p.claim()...)
 }
 
-// admitsLocked reports whether a process belongs to the ring. If not, it becomes a candidate, with its entry.
-func (r *Ring) admitsLocked(p process, build string, e memberEntry) bool {
+// withRemovalProof returns the build text for the tombstone of another process, whose own proof may be of a former
+// secret. That proof stays only if this member can verify it: a stranger's tombstone must not count by it.
+func (r *Ring) withRemovalProof(p process, build string) string {
+	if r.cfg.Keys.Secret == "" {
+		return withoutProof(build)
+	}
+	proof := r.cfg.Keys.Prove(p.removalClaim()...)
 	if r.isProved(p, build) {
+		return build + "," + proof
+	}
+	return withoutProof(build) + proofSeparator + proof
+}
+
+// admitsLocked reports whether a process belongs to the ring, or a member has removed it. If not, it becomes a
+// candidate, with its entry.
+func (r *Ring) admitsLocked(p process, build string, e memberEntry) bool {
+	_, proof, _ := strings.Cut(build, proofSeparator)
+	if r.isProved(p, build) || e.Body.State == Left && r.cfg.Keys.Verify(proof, p.removalClaim()...) {
 		return true
 	}
 	c := r.candidates[p]

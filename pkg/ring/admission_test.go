@@ -3,6 +3,7 @@ package ring
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -177,5 +178,56 @@ func TestOlderMemberThatIsDownStaysMissing(t *testing.T) {
 		require.False(t, m.Members()[1].Healthy)
 		require.False(t, m.HasOlderAt(down.Self().Addr))
 		require.NoError(t, m.Forget("member-2"))
+	})
+}
+
+func TestOnlyAMemberRemovesADeadMember(t *testing.T) {
+	rotated := secretproof.Keys{Secret: "rotated"}
+	both := secretproof.Keys{Secret: rotated.Secret, OldSecret: clusterKeys.Secret}
+	for name, c := range map[string]struct {
+		remover, other secretproof.Keys
+		isRemoved      bool
+	}{
+		"same secret":     {remover: clusterKeys, other: clusterKeys, isRemoved: true},
+		"rotated secret":  {remover: rotated, other: rotated, isRemoved: true},
+		"during rotation": {remover: both, other: rotated, isRemoved: true},
+		"former secret":   {remover: clusterKeys, other: rotated},
+		"wrong secret":    {remover: rotated, other: clusterKeys},
+		"no secret":       {other: clusterKeys},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, n *fakeNetwork) {
+				dir := t.TempDir()
+				start := func(number int, keys secretproof.Keys) *node {
+					cfg := keyedConfig(n, number, 0, keys)
+					cfg.MembersFile = filepath.Join(dir, cfg.ID)
+					cfg.Unregister, cfg.ForgetAfter = false, 0
+					return launch(t, cfg)
+				}
+				before := []*node{start(1, clusterKeys), start(2, clusterKeys), start(3, clusterKeys)}
+				time.Sleep(time.Minute)
+				for _, m := range slices.Backward(before) {
+					m.end()
+				}
+				remover, other := start(1, c.remover), start(2, c.other)
+				time.Sleep(2 * time.Minute)
+				require.Contains(t, idsOf(other.Members()), "member-3")
+
+				require.NoError(t, remover.Forget("member-3"))
+				time.Sleep(time.Minute)
+				require.Equal(t, !c.isRemoved, slices.Contains(idsOf(other.Members()), "member-3"))
+			})
+		})
+	}
+}
+
+func TestProofOfARemovalListsNobody(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
+		m := launch(t, keyedConfig(n, 1, 0, clusterKeys))
+		e := memberEntry{ID: "ousted", Body: memberDesc{Version: uint64(time.Now().UnixMilli()), State: Active}}
+		e.Body.Build = m.withRemovalProof(e.process(), "1.0")
+		require.Empty(t, m.receive([]memberEntry{e}))
+		e.Body.State = Left
+		require.Len(t, m.receive([]memberEntry{e}), 1)
 	})
 }

@@ -60,6 +60,7 @@ func (r *Ring) renameLocked(e memberEntry) {
 // markLeftLocked sets the state of a member that has ended to LEFT, and broadcasts that.
 func (r *Ring) markLeftLocked(e memberEntry) {
 	e.Body.State = Left
+	e.Body.Build = r.withRemovalProof(e.process(), e.Body.Build)
 	e.Body.Version = max(uint64(time.Now().UnixMilli()), e.Body.Version+1)
 	for _, c := range r.state.merge([]memberEntry{e}) {
 		r.watchLocked(c, true, time.Now())
