@@ -125,6 +125,11 @@ func CheckGroup(namespace string, g *rules.Group) error {
 	if len(namespace) > maxName || len(g.Name) > maxName {
 		return errLongName
 	}
+	for _, name := range []string{".", "..", "/"} { // Clients and proxies rewrite a path that has such a part.
+		if namespace == name || g.Name == name {
+			return invalid(fmt.Sprintf("a namespace or group named %q could not be removed again: rename it", name))
+		}
+	}
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package ruletool
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -79,21 +80,35 @@ func checkCommand() *cli.Command {
 	}
 }
 
-// ruleFiles returns the files named, and those in the directories named.
+// ruleFiles returns the files named, and those in the directories named, each once. It follows links, but leaves out
+// hidden names, under which Kubernetes and git-sync keep the versions of a directory.
 func ruleFiles(args []string) ([]string, error) {
 	var files []string
-	for _, arg := range args {
-		err := filepath.WalkDir(arg, func(path string, d fs.DirEntry, err error) error {
-			switch hidden := path != arg && strings.HasPrefix(d.Name(), "."); {
-			case err != nil:
+	seen := map[string]bool{}
+	// Links wait at the end of the queue, so that a file keeps the namespace of its own name.
+	for queue, i := slices.Clone(args), 0; i < len(queue); i++ {
+		root := queue[i]
+		if info, err := os.Stat(root); err == nil && info.IsDir() {
+			root += string(filepath.Separator) // WalkDir then follows a link.
+		}
+		err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+			if err != nil {
 				return err
-			case hidden && d.IsDir():
-				return fs.SkipDir
-			case hidden || d.IsDir():
-				return nil
 			}
-			if path == arg || rules.IsFile(path, textenc.Head) && !isTestFile(path) {
-				files = append(files, path)
+			target := resolved(path)
+			switch isSkipped := seen[target] || path != root && strings.HasPrefix(d.Name(), "."); {
+			case isSkipped && d.IsDir():
+				return fs.SkipDir
+			case isSkipped:
+			case d.IsDir():
+				seen[target] = true
+			case path != root && d.Type()&fs.ModeSymlink != 0:
+				// A link to a directory above it is a loop, and may lead to files that were not named.
+				if up, err := filepath.Rel(target, resolved(filepath.Dir(path))); err != nil || !filepath.IsLocal(up) {
+					queue = append(queue, path)
+				}
+			case path == root && i < len(args), rules.IsFile(path, textenc.Head) && !isTestFile(path):
+				files, seen[target] = append(files, path), true
 			}
 			return nil
 		})
@@ -105,6 +120,13 @@ func ruleFiles(args []string) ([]string, error) {
 		return nil, fmt.Errorf("no rule files in %s", strings.Join(args, ", "))
 	}
 	return files, nil
+}
+
+// resolved returns an absolute path without links. A broken link stays, so that the attempt to read it is reported.
+func resolved(path string) string {
+	abs, _ := filepath.Abs(path) // Only a removed working directory is an error, and it has no files.
+	target, _ := filepath.EvalSymlinks(abs)
+	return cmp.Or(target, abs)
 }
 
 // isTestFile reports whether a file is for the command test. A file that cannot be read is not, so it is reported.

@@ -53,7 +53,10 @@ func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, bo
 	}
 	path := "/loki/api/v1/rules"
 	for _, p := range parts {
-		path += "/" + url.PathEscape(p)
+		if p = url.PathEscape(p); p == "." || p == ".." { // Earlier releases have stored such names.
+			p = strings.Repeat("%2E", len(p))
+		}
+		path += "/" + p
 	}
 	r := client.Request{Method: method, Path: path, Body: body}
 	r.Header = http.Header{"Content-Type": {"application/yaml"}}

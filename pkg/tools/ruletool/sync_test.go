@@ -157,6 +157,8 @@ func TestSyncWrites(t *testing.T) {
 			files:   files{"a.yaml": shop, "z.yaml": `groups: [{name: g, rules: [{alert: A, expr: '{a="b"}'}]}]`},
 			refusal: "not a metric query",
 		},
+		"dots":      {files: files{"a.yaml": fileWith("a", "..")}, refusal: "could not be removed"},
+		"slash":     {files: files{"a.yaml": "namespace: /\n" + shop}, refusal: "could not be removed"},
 		"long name": {files: files{"a.yaml": fileWith("a", strings.Repeat("z", 200))}, refusal: "longer than"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -252,4 +254,10 @@ func TestCheckSkipsTestFilesOnlyInDirectories(t *testing.T) {
 	require.Equal(t, cli.ExitFindings, code)
 	code, _, _ = runRules(t, "check", directoryWith(t, map[string]string{"both.yaml": fileWith("g A") + "tests: []"}))
 	require.Equal(t, cli.ExitFindings, code)
+}
+
+func TestSyncRemovesAStoredGroupNamedWithDots(t *testing.T) {
+	api := newRulesAPI(t, map[string]string{"shop": fileWith("cart A", ".. B")})
+	runRules(t, "sync", api.addr, "-write", directoryWith(t, map[string]string{"shop.yaml": fileWith("cart A")}))
+	require.Equal(t, []string{"DELETE shop/.."}, api.takeWrites())
 }
