@@ -76,9 +76,25 @@ func refuseHead(h http.Handler) http.Handler {
 
 // tenantRoute registers a path that needs a tenant: without one the status is 401.
 func (a *API) tenantRoute(path string, scope auth.Scope, h handlerFunc, methods ...string) {
+	if strings.Contains(path, "/delete") && (scope == auth.Manage || path == pathDeletePreview) {
+		h = a.guardDeleteRequest(h)
+	}
 	for _, m := range methods {
 		changes := scope == auth.Write || scope == auth.Manage
 		a.handle(Route{Method: m, Path: path, Scope: scope, Tenant: true, Changes: changes}, a.withErrors(h))
+	}
+}
+
+// guardDeleteRequest wraps the handlers that preview, create and cancel a delete request. It refuses a new request for
+// all tenants.
+func (a *API) guardDeleteRequest(h handlerFunc) handlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if r.Method != http.MethodDelete {
+			if err := a.checkNotAllTenants(r.Context()); err != nil {
+				return err
+			}
+		}
+		return h(w, r)
 	}
 }
 

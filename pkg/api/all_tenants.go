@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"logstore/pkg/auth"
@@ -57,6 +58,20 @@ func (a *API) withTenantsOf(ctx context.Context, span model.Interval) (context.C
 		return err
 	})
 	return tenant.InjectAll(ctx, ids), err
+}
+
+// checkNotAllTenants refuses a new rule or delete request for tenant.All. Its author expects it to cover every tenant,
+// but it would cover only a tenant of that name, which exists only if somebody has pushed to it.
+func (a *API) checkNotAllTenants(ctx context.Context) error {
+	if id, _ := tenant.ID(ctx); id != tenant.All { // The handler reports an invalid ID.
+		return nil
+	}
+	ids, warnings, err := a.deps.AllTenants(ctx, model.Interval{End: latest})
+	if err != nil || slices.Contains(ids, tenant.All) {
+		return err
+	}
+	return withRuleWarnings(badRequest(`rules and delete requests cover one tenant, and no tenant named "*" has `+
+		"lines: repeat the request for each tenant, with its ID in X-Scope-OrgID or -org-id"), warnings)
 }
 
 // timeRead returns an interval that includes all that a request reads, whichever of the reading routes it is for.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"maps"
@@ -132,7 +133,7 @@ func readGroup(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 
 func (a *API) setRuleGroup(w http.ResponseWriter, r *http.Request, id string) error {
 	body, err := readGroup(w, r)
-	if err != nil {
+	if err := cmp.Or(err, a.checkNotAllTenants(r.Context())); err != nil {
 		return err
 	}
 	return a.accepted(w, a.deps.Ruler.SetGroup(r.Context(), id, r.PathValue("namespace"), body))

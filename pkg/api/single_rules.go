@@ -34,5 +34,10 @@ func (a *API) changeRule(w http.ResponseWriter, r *http.Request, id string) erro
 		return badRequest(`expected JSON such as {"group":"…","old":{…},"new":{"alert":"…","expr":"…"}}: %s`,
 			truncate.Short(err.Error()))
 	}
+	if change.New != nil {
+		if err := a.checkNotAllTenants(r.Context()); err != nil {
+			return err
+		}
+	}
 	return a.accepted(w, a.deps.Ruler.ChangeRule(r.Context(), id, r.PathValue("namespace"), change))
 }
