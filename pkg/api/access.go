@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -86,7 +87,7 @@ func (a *API) tenantRoute(path string, scope auth.Scope, h handlerFunc, methods 
 }
 
 // guardDeleteRequest wraps the handlers that preview, create and cancel a delete request. It refuses a new request for
-// all tenants.
+// all tenants, and logs who has made a change.
 func (a *API) guardDeleteRequest(h handlerFunc) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		if r.Method != http.MethodDelete {
@@ -94,7 +95,13 @@ func (a *API) guardDeleteRequest(h handlerFunc) handlerFunc {
 				return err
 			}
 		}
-		return h(w, r)
+		if err := h(w, r); err != nil || r.Method == http.MethodGet || auth.From(r.Context()) == nil {
+			return err
+		}
+		id, _ := tenant.ID(r.Context()) // The handler has checked it.
+		a.deps.Logger.Info("delete requests changed by a user", auth.LogAttr(r.Context()), "tenant", id,
+			"method", r.Method, "request", cmp.Or(w.Header().Get(requestIDHeader), r.URL.Query().Get("request_id")))
+		return nil
 	}
 }
 

@@ -101,7 +101,11 @@ func TestEveryRouteIsGuarded(t *testing.T) {
 		}
 		if route.Tenant {
 			for _, org := range []string{"b", "a|b", "b|a", "*", "b:a"} {
-				w = ask(a, method, path, "all", org)
+				user := "all"
+				if org == "*" && name == "GET /logstore/api/v1/queries" {
+					user = "read" // For an admin, * names the admin's own tenants here.
+				}
+				w = ask(a, method, path, user, org)
 				require.Equal(t, http.StatusForbidden, w.Code, "%s for tenant %s", name, org)
 				require.Contains(t, w.Body.String(), "do not allow the tenant", name)
 			}

@@ -1,20 +1,50 @@
 package api
 
 import (
+	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/auth"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
 )
 
 // runningQueries lists the tenant's active queries on all members, the oldest first.
 func (a *API) runningQueries(w http.ResponseWriter, r *http.Request) error {
-	list, err := a.deps.Querier.Running(r.Context())
+	running := a.deps.Querier.Running
+	if a.listsAllQueries(r) {
+		running = a.readableQueries
+	}
+	list, err := running(r.Context())
 	if err != nil {
 		return err
 	}
 	return writeJSON(w, http.StatusOK, map[string][]querier.Running{"queries": list})
+}
+
+// listsAllQueries reports whether an admin asks for the running queries of all tenants. Only X-Scope-OrgID can ask for
+// them, so that a gateway which sets that header keeps tenants apart.
+func (a *API) listsAllQueries(r *http.Request) bool {
+	if r.URL.Path != pathRunningQueries || a.namedTenant(r) != tenant.All {
+		return false
+	}
+	user := auth.From(r.Context())
+	isAdmin := user == nil && a.cfg.AllTenantsQueries || user != nil && user.May(auth.Admin)
+	narrower, err := a.headerPolicy(r)
+	return isAdmin && err == nil && narrower == nil
+}
+
+// readableQueries returns the running queries of the tenants in which the user may read all streams.
+func (a *API) readableQueries(ctx context.Context) ([]querier.Running, error) {
+	list, err := a.deps.Querier.RunningOfAll(ctx)
+	user := auth.From(ctx)
+	return slices.DeleteFunc(list, func(q querier.Running) bool {
+		ids := strings.Split(q.Tenant, "|")
+		return user != nil && (!user.MayIn(auth.Read, ids) || user.SelectorsFor(auth.Read, ids) != nil)
+	}), err
 }
 
 // stopQuery cancels one of the tenant's queries, on whichever member it runs. Its client receives the reason.
@@ -32,7 +62,9 @@ func (a *API) stopQuery(w http.ResponseWriter, r *http.Request) error {
 
 const tagsHeader = "X-Query-Tags"
 
-const pathRunningQuery = "/logstore/api/v1/queries/{id}"
+const pathRunningQueries = "/logstore/api/v1/queries"
+
+const pathRunningQuery = pathRunningQueries + "/{id}"
 
 // tagsOf returns the tags that the client gave its query, such as "Source=logvolhist,Other=x".
 func tagsOf(r *http.Request) string {

@@ -18,7 +18,8 @@ const pathChanged = "/logstore/api/v1/changed"
 // readableTenants replaces tenant.All by the tenants of a user that may not read every tenant. Other names stay.
 func (a *API) readableTenants(r *http.Request, named string) string {
 	user := auth.From(r.Context())
-	if named != tenant.All || !a.cfg.AllTenantsQueries || user == nil || user.Allowed(tenant.All) {
+	isWildcard := named == tenant.All && (a.cfg.AllTenantsQueries || a.listsAllQueries(r))
+	if !isWildcard || user == nil || user.Allowed(tenant.All) {
 		return named
 	}
 	return tenant.Several(user.Tenants)

@@ -102,6 +102,7 @@ type Querier interface {
 	Volume(ctx context.Context, r querier.VolumeRequest) ([]querier.Volume, error)
 	IndexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (querier.IndexStats, error)
 	Running(ctx context.Context) ([]querier.Running, error)
+	RunningOfAll(ctx context.Context) ([]querier.Running, error)
 	Stop(ctx context.Context, id string) (bool, error)
 	Series(ctx context.Context, selectors [][]*labels.Matcher, interval model.Interval) ([]labels.Labels, error)
 }
@@ -301,7 +302,7 @@ func (a *API) readRoutes() {
 	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)
 	a.queryRoute(pathExport, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.export))), http.MethodGet, http.MethodPost)
 	a.queryRoute(pathChanged, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.changed))), http.MethodGet, http.MethodPost)
-	a.queryRoute("/logstore/api/v1/queries", auth.Read, a.runningQueries, http.MethodGet)
+	a.queryRoute(pathRunningQueries, auth.Read, a.runningQueries, http.MethodGet)
 	a.queryRoute(pathRunningQuery, auth.Manage, a.stopQuery, http.MethodDelete)
 	a.queryRoute("/loki/api/v1/drilldown-limits", auth.Read, a.drilldownLimits, http.MethodGet)
 	a.queryRoute("/config/tenant/v1/limits", auth.Read, a.tenantLimits, http.MethodGet)

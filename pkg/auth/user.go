@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -230,4 +231,12 @@ func Inject(ctx context.Context, u *User) context.Context {
 func From(ctx context.Context) *User {
 	u, _ := ctx.Value(contextKey{}).(*User)
 	return u
+}
+
+// LogAttr returns the attribute that names the user of the request in the log. Without a user, the log omits it.
+func LogAttr(ctx context.Context) slog.Attr {
+	if u := From(ctx); u != nil {
+		return slog.String("user", u.Name)
+	}
+	return slog.Attr{}
 }

@@ -116,13 +116,13 @@ func (r *activeQueries) wait(q *runningQuery, n int) {
 	q.waiting += n
 }
 
-// of returns the requests of tenants.
+// of returns the requests of tenants, or all requests if ids is nil.
 func (r *activeQueries) of(ids []string) []Running {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := []Running{}
 	for _, q := range r.list {
-		if q.Tenant == listedAs(ids) {
+		if ids == nil || q.Tenant == listedAs(ids) {
 			one := q.Running
 			one.Queued = q.waiting > 0
 			if b := q.budget.Load(); b != nil {
@@ -172,7 +172,21 @@ func (q *Querier) Running(ctx context.Context) ([]Running, error) {
 	if policy := labelpolicy.From(ctx); policy != nil {
 		out = slices.DeleteFunc(out, func(r Running) bool { return r.Policy != policy.Text() })
 	}
-	slices.SortFunc(out, func(a, b Running) int { return cmp.Or(a.Since.Compare(b.Since), strings.Compare(a.ID, b.ID)) })
+	slices.SortFunc(out, oldestFirst)
+	return out, err
+}
+
+func oldestFirst(a, b Running) int {
+	return cmp.Or(a.Since.Compare(b.Since), strings.Compare(a.ID, b.ID))
+}
+
+// listAll in place of the ID of a request asks a member for the requests of all tenants.
+const listAll = "*"
+
+// RunningOfAll is like Running, for all tenants and all label policies. The caller decides who may see a request.
+func (q *Querier) RunningOfAll(ctx context.Context) ([]Running, error) {
+	out, err := q.manage(tenant.Inject(ctx, tenant.Nobody), listAll)
+	slices.SortFunc(out, oldestFirst)
 	return out, err
 }
 
@@ -185,13 +199,13 @@ func (q *Querier) Stop(ctx context.Context, id string) (bool, error) {
 		}
 	}
 	stopped, err := q.manage(ctx, id)
-	return len(stopped) > 0, err
+	return id != listAll && len(stopped) > 0, err
 }
 
 // manage lists the requests of all members, or stops the one of an id.
 func (q *Querier) manage(ctx context.Context, id string) ([]Running, error) {
 	out, err := q.manageHere(ctx, id)
-	if err != nil || q.deps.Others == nil || id != "" && len(out) > 0 {
+	if err != nil || q.deps.Others == nil || id != "" && id != listAll && len(out) > 0 {
 		return out, err
 	}
 	for _, answer := range q.deps.Others(ctx, []byte(id)) {
@@ -209,13 +223,16 @@ func (q *Querier) manageHere(ctx context.Context, id string) ([]Running, error) 
 	if err != nil {
 		return nil, err
 	}
-	if id != "" {
-		return q.registry.stop(ids, id), nil
+	switch id {
+	case "":
+		return q.registry.of(ids), nil
+	case listAll:
+		return q.registry.of(nil), nil
 	}
-	return q.registry.of(ids), nil
+	return q.registry.stop(ids, id), nil
 }
 
-// ServeRunning answers another member's Running, if the request is empty, or Stop, whose id it is then.
+// ServeRunning answers another member's Running, if the request is empty, RunningOfAll, or Stop, whose id it is then.
 func (q *Querier) ServeRunning(ctx context.Context, req []byte) ([]byte, error) {
 	list, err := q.manageHere(ctx, string(req))
 	if err != nil {

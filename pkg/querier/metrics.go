@@ -10,6 +10,7 @@ import (
 
 	"logstore/internal/tenantmetric"
 	"logstore/internal/trace"
+	"logstore/pkg/auth"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model/tenant"
@@ -82,7 +83,7 @@ func (q *Querier) observe(ctx context.Context, req engine.Request, res engine.Re
 	id, _ := tenant.Raw(ctx) // a query without tenant was refused before
 	p := req.Common()
 	attrs := []slog.Attr{
-		slog.String("tenant", id), slog.String("query", p.Text), slog.String("type", kindOf(req)),
+		auth.LogAttr(ctx), slog.String("tenant", id), slog.String("query", p.Text), slog.String("type", kindOf(req)),
 		slog.Duration("duration", took), slog.Duration("length", time.Duration(p.End-p.Start)),
 		slog.Int64("bytes", res.Stats.BytesProcessed), slog.Int64("lines", res.Stats.LinesProcessed),
 		slog.Int64("chunks", res.Stats.ChunksOpened), slog.String("status", status),

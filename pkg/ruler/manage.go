@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/auth"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -178,6 +179,7 @@ func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group
 		return fmt.Errorf("cannot store the rule group: %w", err)
 	}
 	r.memory.charge(tenant, growth)
+	r.log.Info("rule group stored", auth.LogAttr(ctx), "tenant", tenant, "namespace", namespace, "group", g.Name)
 	for _, w := range g.Warnings() { // The stored group lacks these keys.
 		r.log.Warn(ignoredKeyMessage, "tenant", tenant, "namespace", namespace, "warning", w)
 	}
@@ -241,6 +243,8 @@ func (r *Ruler) delete(ctx context.Context, tenant, namespace, group string) (in
 		if err := r.deps.Store.objects.delete(ctx, tenant, namespace, e.group.Name); err != nil {
 			return n, fmt.Errorf("cannot remove the rule group: %w", err)
 		}
+		r.log.Info("rule group removed", auth.LogAttr(ctx), "tenant", tenant, "namespace", namespace,
+			"group", e.group.Name)
 		n++
 	}
 	if n > 0 {

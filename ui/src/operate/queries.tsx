@@ -1,5 +1,5 @@
-import { json, request } from '../api';
-import { useFeatures } from '../features';
+import { json, LokiError, url } from '../api';
+import { loadFeatures, useFeatures } from '../features';
 import { local } from '../time';
 import { bytes, seconds } from '../units';
 import { address } from '../url';
@@ -8,7 +8,21 @@ import { Section } from './section';
 
 export interface Running { id: string; tenant: string; query: string; type: string; start: string; end: string; since: string; source?: string; queued: boolean; bytes_read: number }
 
-export const useQueries = () => usePoll((s) => orNone(json<{ queries?: Running[] }>('/logstore/api/v1/queries', {}, s).then((a) => a.queries ?? []), []), 2000);
+// requestFor names a tenant that need not be the page's.
+async function requestFor(tenant: string, path: string, init: RequestInit) {
+  const res = await fetch(url(path), { ...init, headers: { 'X-Scope-OrgID': tenant } });
+  if (!res.ok) throw new LokiError(res.status, await res.text());
+  return res;
+}
+
+// An admin also gets the queries of other tenants, if the store and its gateway allow that.
+async function loadQueries(signal: AbortSignal) {
+  const own = (await json<{ queries?: Running[] }>('/logstore/api/v1/queries', {}, signal)).queries ?? [], { admin, tenant } = await loadFeatures();
+  const all: Running[] = admin && tenant ? await requestFor('*', '/logstore/api/v1/queries', { signal }).then(async (res) => (await res.json()).queries, (e) => (e.refused ? [] : Promise.reject(e))) : [];
+  return [...all, ...own.filter((q) => !all.some((other) => other.id === q.id))];
+}
+
+export const useQueries = () => usePoll((s) => orNone(loadQueries(s), []), 2000);
 
 export const queriesState = (all: Running[]): [string, string] => {
   const wait = all.filter((q) => q.queued).length;
@@ -22,17 +36,18 @@ const span = (q: Running) => (q.start === q.end ? `at ${local(Date.parse(q.end))
 
 // QueriesPart lists what runs at this moment, with a way to stop it.
 export function QueriesPart({ poll }: { poll: Poll<Running[]> }) {
-  const stop = async (id: string) => { await request(`/logstore/api/v1/queries/${encodeURIComponent(id)}`, {}, { method: 'DELETE' }).catch(showRefusal); poll.again(); };
-  const all = poll.data ?? [], tenants = new Set(all.map((q) => q.tenant)).size > 1, mayStop = useFeatures()?.manage !== false;
+  const stop = async (q: Running) => { await requestFor(q.tenant, `/logstore/api/v1/queries/${encodeURIComponent(q.id)}`, { method: 'DELETE' }).catch(showRefusal); poll.again(); };
+  const all = poll.data ?? [], features = useFeatures(), mayStop = features?.manage !== false;
+  const tenants = !!features?.tenant && all.some((q) => q.tenant !== features.tenant);
   return (
     <Section id="queries" title="Running queries" scope="read" poll={poll}>
       {all.length === 0 ? <p class="none">No running queries.</p> : (
         <table class="queries"><thead><tr><th>Query</th><th>Source</th><th class="num">Duration</th><th class="num">Read</th><th><span class="unseen">Actions</span></th></tr></thead><tbody>
           {all.map((q) => (
             <tr key={q.id}>
-              <td><a class="cut" href={address('explore', { q: q.query, from: String(Date.parse(q.start)), to: String(Date.parse(q.end)) })} title={`${q.query}\n${span(q)}`}><code>{q.query}</code></a></td>
+              <td><a class="cut" href={address('explore', { q: q.query, from: String(Date.parse(q.start)), to: String(Date.parse(q.end)), ...(tenants && { tenant: q.tenant }) })} title={`${q.query}\n${span(q)}`}><code>{q.query}</code></a></td>
               <td title={q.source}>{asker(q.source)}{tenants && <span class="quiet"> {q.tenant}</span>}</td><td class="num">{q.queued ? 'queued ' : ''}{seconds(Math.max(0, (Date.now() - Date.parse(q.since)) / 1e3))}</td><td class="num">{bytes(q.bytes_read)}</td>
-              <td class="num">{mayStop && <button type="button" class="b" onClick={() => stop(q.id)}>Stop</button>}</td>
+              <td class="num">{mayStop && <button type="button" class="b" onClick={() => stop(q)}>Stop</button>}</td>
             </tr>
           ))}
         </tbody></table>
