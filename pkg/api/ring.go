@@ -134,6 +134,9 @@ func (a *API) forget(w http.ResponseWriter, r *http.Request) error {
 		return &statusError{status: http.StatusNotFound, text: text}
 	case err != nil:
 		return &statusError{status: http.StatusServiceUnavailable, text: err.Error()}
+	case r.Header.Get("Prefer") == "return=minimal": // The web page cannot tell a redirect from a proxy's sign-in.
+		w.WriteHeader(http.StatusNoContent)
+		return nil
 	}
 	w.Header().Set("Location", "#")
 	w.WriteHeader(http.StatusFound)

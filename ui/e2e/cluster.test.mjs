@@ -98,3 +98,14 @@ test('a slow query says what it does, and is stopped on the server', async () =>
   const end = Date.now() + 40000;
   while (await running() > 0) assert.ok(Date.now() < end, 'it still runs on the server');
 });
+
+test('the dead member is forgotten without a complaint', async () => {
+  const dialogs = [];
+  page.on('dialog', (dialog) => { dialogs.push(dialog.type()); dialog.accept(); });
+  await open('ring');
+  const answer = page.waitForResponse((r) => r.request().method() === 'POST' && r.url().includes('/ring'));
+  await page.getByRole('button', { name: 'Forget' }).click();
+  assert.equal((await answer).status(), 204);
+  await page.locator('.sum a', { hasText: '2 healthy' }).waitFor();
+  assert.deepEqual(dialogs, ['confirm']);
+});

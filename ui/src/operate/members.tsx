@@ -36,7 +36,7 @@ export function MembersPart({ poll, compacts }: { poll: Poll<Ring>; compacts: bo
   const members = poll.data?.shards ?? [], part = shares(members), now = poll.data?.now ?? '', at = Date.parse(now);
   const forget = async (id: string) => {
     if (!confirm(`Forget ${id}? Do this only if it will not come back. Its tokens move to the other members.`)) return;
-    await request(path, { forget: id }, { method: 'POST', redirect: 'manual' }).catch(showRefusal);
+    await request(path, { forget: id }, { method: 'POST', headers: { Prefer: 'return=minimal' } }).catch(showRefusal);
     poll.again();
   };
   const versions = new Set(members.map((m) => m.version ?? ''));
