@@ -29,6 +29,7 @@ const known: Record<string, [title: string, colour: string]> = {
   bucket: ['Bucket', '--series-2'],
   compactor: ['Compactor files', '--series-7'],
   ruler_wal: ['Recording rule samples', '--series-7'],
+  blocks: ['Block cache', '--series-6'],
   columns: ['Column cache', '--series-3'],
   skip_indexes: ['Skip index cache', '--series-5'],
   index_copies: ['Index file cache', '--series-8'],
