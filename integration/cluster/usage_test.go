@@ -102,7 +102,7 @@ func TestUsage(t *testing.T) {
 	}
 	for i, p := range c.Members {
 		web := fmt.Sprintf(`{service_name="web", pod="%d"}`, i)
-		require.NoError(t, push(p, web, 30*time.Hour, 100, 1000))
+		require.NoError(t, push(p, web, 47*time.Hour, 100, 1000))
 		require.NoError(t, push(p, web, time.Hour, 400, 1000))
 		require.Error(t, push(p, web, time.Hour, i+1, 3000))
 	}
@@ -143,7 +143,7 @@ func TestUsage(t *testing.T) {
 				}
 				require.Equal(t, want, got)
 				require.Positive(t, min(storage.Chunks, storage.SkipIndexes, storage.Index))
-				require.Equal(t, now.Add(-30*time.Hour).UTC().Format(time.DateOnly), storage.OldestDay)
+				require.Equal(t, now.Add(-47*time.Hour).UTC().Format(time.DateOnly), storage.OldestDay)
 			}
 		}, 2*time.Minute, 200*time.Millisecond)
 	})

@@ -34,8 +34,8 @@ test('an empty store is green', async () => {
 
 test('the largest services and labels show before a flush, and lead to their lines', async () => {
   for (const pod of 'abcde')
-    await push({ service_name: 'checkout', pod }, [...lines(20, 30 * hour), ...lines(100, hour / 2)]);
-  await push({ service_name: 'mailer' }, [...lines(200, 30 * hour), ...lines(200, 3 * hour)]);
+    await push({ service_name: 'checkout', pod }, [...lines(20, 47 * hour), ...lines(100, hour / 2)]);
+  await push({ service_name: 'mailer' }, [...lines(200, 47 * hour), ...lines(200, 3 * hour)]);
   await open(page, 'usage');
   assert.deepEqual(await rows('Largest services'), [
     ['checkout', '500 kB', '100 kB', '5×', '5'],

@@ -33,6 +33,8 @@ type Traffic struct {
 	BytesBefore  int64     `json:"bytes_before"`
 	Streams      int       `json:"streams"`
 	ServiceCount int       `json:"service_count"`
+	// PartialBefore is set if the stored lines begin within the earlier range, so that no growth is known.
+	PartialBefore bool `json:"partial_before,omitempty"`
 	// Services has the largest services, and all others that grew, by size.
 	Services []Service `json:"services"`
 	// Labels has the labels with the most values.
@@ -63,20 +65,28 @@ func (r *Reporter) traffic(ctx context.Context, span model.Interval) (*Traffic, 
 	if err != nil {
 		return nil, err
 	}
-	var before []querier.StreamSize
-	if span.Start > 0 {
-		earlier := model.Interval{Start: max(span.Start-(span.End-span.Start), 0), End: span.Start}
-		if before, err = r.Querier.EstimateStreams(ctx, earlier); err != nil {
-			return nil, err
+	estimate := func(start, end int64) (sizes []querier.StreamSize) {
+		if end > 0 && err == nil {
+			sizes, err = r.Querier.EstimateStreams(ctx, model.Interval{Start: max(start, 0), End: end})
 		}
+		return sizes
+	}
+	start, length := 2*span.Start-span.End, span.End-span.Start
+	before := estimate(start, span.Start)
+	// An empty first twentieth may also be a pause, such as a night. Then there are older lines.
+	beginsEmpty := len(before) > 0 && len(estimate(start, start+length/20)) == 0
+	isPartial := beginsEmpty && len(estimate(start-length, start)) == 0
+	if err != nil {
+		return nil, err
 	}
 
 	t := &Traffic{
-		Start:    time.Unix(0, span.Start).UTC(),
-		End:      time.Unix(0, span.End).UTC(),
-		Streams:  len(streams),
-		Services: []Service{},
-		Labels:   topLabels(streams),
+		Start:         time.Unix(0, span.Start).UTC(),
+		End:           time.Unix(0, span.End).UTC(),
+		Streams:       len(streams),
+		Services:      []Service{},
+		Labels:        topLabels(streams),
+		PartialBefore: isPartial,
 	}
 	t.addServices(streams, before)
 	return t, nil
@@ -111,7 +121,7 @@ func (t *Traffic) addServices(streams, before []querier.StreamSize) {
 	}
 	for i, s := range slices.SortedFunc(maps.Values(services), bySize) {
 		// In a new store, all services would have grown.
-		matters := t.BytesBefore > 0 && s.Bytes-s.BytesBefore > t.Bytes/noiseShare
+		matters := t.BytesBefore > 0 && !t.PartialBefore && s.Bytes-s.BytesBefore > t.Bytes/noiseShare
 		s.Grew = matters && float64(s.Bytes) >= growthFactor*float64(s.BytesBefore)
 		if i < topRows || s.Grew {
 			t.Services = append(t.Services, *s)

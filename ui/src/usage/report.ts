@@ -20,6 +20,7 @@ export interface Storage extends Sizes {
 export interface Traffic {
   bytes: number;
   bytes_before: number;
+  partial_before?: boolean;
   streams: number;
   service_count: number;
   services: { name: string; label: string; bytes: number; bytes_before: number; grew: boolean; streams: number }[];

@@ -52,7 +52,7 @@ function Services({ traffic, since }: { traffic: Traffic; since: string }) {
             <td class="extra" />
             <th class="num">Volume</th>
             <th class="num extra" title="In the previous period of the same length">
-              Before
+              Before{traffic.partial_before && ' (partial)'}
             </th>
             <th class="num">Change</th>
             <th class="num">Streams</th>
@@ -79,7 +79,7 @@ function Services({ traffic, since }: { traffic: Traffic; since: string }) {
               <td class="num extra quiet">{bytes(s.bytes_before)}</td>
               <td class="num">
                 <span class={s.grew ? 'state odd' : 'quiet'}>
-                  {traffic.bytes_before ? changeText(s.bytes, s.bytes_before) : '–'}
+                  {traffic.bytes_before && !traffic.partial_before ? changeText(s.bytes, s.bytes_before) : '–'}
                 </span>
               </td>
               <td class="num">{count(s.streams)}</td>
