@@ -211,12 +211,29 @@ func (a *auditor) warnOfLostLabel(matchers, usual []*labels.Matcher) bool {
 		}
 		before, after := a.counts(with, last-habitTime, last), a.counts(without, last-habitTime, a.interval.End)
 		if habitOf(before).length >= 3*leastSilence && hasReplaced(after, before) {
-			a.warn("%s cannot match new lines: all lines had the label %s until %s, and none has had it since. "+
-				"Check the shipper, or filter by a field.", truncate.Short(Selector(matchers)), m.Name, a.when(last))
+			cure := cmp.Or(a.suggestName(others, m, last), "Check the shipper, or filter by a field.")
+			a.warn("%s cannot match new lines: all lines had the label %s until %s, and none has had it since. %s",
+				truncate.Short(Selector(matchers)), m.Name, a.when(last), cure)
 			return true
 		}
 	}
 	return false
+}
+
+// suggestName looks for a new name of a matcher's label in some streams: another label that has the wanted value, and
+// that began when the lines of the matcher ended. last is 0 if the matcher has no lines at all.
+func (a *auditor) suggestName(streams []*labels.Matcher, m *labels.Matcher, last int64) string {
+	probe := *a // The warning is right without this hint, so a lookup may fail.
+	for _, name := range probe.labelNames(streams) {
+		renamed := labels.MustNewMatcher(m.Type, name, m.Value)
+		lines := queryOf(append(slices.Clone(streams), renamed), nil)
+		if name != m.Name && !m.Matches("") && len(probe.labelNames(lines.Matchers)) > 0 &&
+			(last == 0 && m.Type == labels.MatchEqual ||
+				last > 0 && habitOf(probe.counts(lines, last-habitTime, a.interval.End)).first > last-leastSilence) {
+			return "Was it renamed to " + truncate.Short(renamed.String()) + "?"
+		}
+	}
+	return ""
 }
 
 // warnOfLabel checks a matcher that may only wait for trouble. The evidence of a mistake is that the usual streams have
@@ -275,7 +292,7 @@ func (a *auditor) explainSelector(matchers []*labels.Matcher) (_ string, isNear 
 		if near := nearest(m.Name, a.labelNames(matchers[:i:i])); near != "" {
 			return "There is no label " + m.Name + ". Did you mean " + near + "?", true
 		}
-		return "There is no label " + m.Name + ". " + cure, false
+		return "There is no label " + m.Name + ". " + cmp.Or(a.suggestName(matchers[:i:i], m, 0), cure), false
 	}
 	return cure, false
 }
@@ -285,9 +302,13 @@ func (a *auditor) explainStop(matchers []*labels.Matcher, last int64) string {
 	after := a.lookups // The warning is right without this hint.
 	after.interval = model.Interval{Start: last + 1, End: a.interval.End}
 	for i, m := range matchers {
-		after.selector = Selector(slices.Delete(slices.Clone(matchers), i, i+1))
+		others := slices.Delete(slices.Clone(matchers), i, i+1)
+		after.selector = Selector(others)
 		if near := nearest(m.Value, slices.DeleteFunc(after.labelValues(m.Name), m.Matches)); near != "" {
 			return "Was it renamed to " + labels.MustNewMatcher(labels.MatchEqual, m.Name, near).String() + "?"
+		}
+		if cure := a.suggestName(others, m, last); cure != "" {
+			return cure
 		}
 	}
 	return "Check its shipper, and whether its labels have changed."

@@ -248,3 +248,23 @@ func TestNeverFires(t *testing.T) {
 		assert.Empty(t, NeverFires(expand(expr)), expr)
 	}
 }
+
+func TestAuditNamesARenamedLabel(t *testing.T) {
+	testshort.Skip(t)
+	s := newStore(t, inBucket)
+	for age := 30 * time.Hour; age > 0; age -= 10 * time.Minute {
+		entry, isOld := model.Entry{Timestamp: s.interval.End - int64(age), Line: "ok"}, age > 5*time.Hour
+		s.source.Add(serviceStream("shop", choose(isOld, "env", "environment"), "prod", "cluster", "prod"), entry)
+		s.source.Add(serviceStream("mail", choose(isOld, "region", "pod"), choose(isOld, "eu", "mail-1")), entry)
+		s.source.Add(serviceStream("auth", "stage", "test"), entry)
+	}
+	for selector, want := range map[string]string{
+		`{service_name="shop",env="prod"}`:     `Was it renamed to environment="prod"\?$`,
+		`{service_name="shop",env=~"prod|qa"}`: `Was it renamed to environment=~"prod\|qa"\?$`,
+		`{env="prod"}`:                         `Was it renamed to environment="prod"\?$`,
+		`{service_name="auth",env="test"}`:     `There is no label env. Was it renamed to stage="test"\?$`,
+		`{service_name="mail",region="eu"}`:    `Check the shipper, or filter by a field.$`,
+	} {
+		assert.Regexp(t, want, strings.Join(s.audit(selector).Warnings, " "), selector)
+	}
+}
