@@ -195,6 +195,14 @@ func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, f
 	return best, result.failure
 }
 
+// withUnit writes a value of an expression as a duration, such as 9m25s, if the expression measures seconds.
+func withUnit(number string, of syntax.Expr) string {
+	if d, err := time.ParseDuration(number + "s"); err == nil && MeasureOf(of).Unit == unitSeconds {
+		return d.String()
+	}
+	return number
+}
+
 func firstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
 	return chain(chain(expr, "unless")[0], "and")[0]
 }
@@ -218,9 +226,10 @@ func (r *replay) run(holdsNow bool) (failure error) {
 		if err != nil {
 			return err
 		}
-		condition := fmt.Sprintf("The threshold is %s %s.", op, decimal(limit))
+		condition := fmt.Sprintf("The threshold is %s %s.", op, withUnit(decimal(limit), value))
 		if best != nil {
-			r.fact("The %s value in %s was %.6g, at %s. %s", word, r.period(), best.V, r.when(best.T*1e6), condition)
+			extreme := withUnit(fmt.Sprintf("%.6g", best.V), value)
+			r.fact("The %s value in %s was %s, at %s. %s", word, r.period(), extreme, r.when(best.T*1e6), condition)
 		} else if r.first <= r.last {
 			r.fact("It had no value in %s. %s", r.period(), condition)
 		}

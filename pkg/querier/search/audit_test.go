@@ -268,3 +268,10 @@ func TestAuditNamesARenamedLabel(t *testing.T) {
 		assert.Regexp(t, want, strings.Join(s.audit(selector).Warnings, " "), selector)
 	}
 }
+
+func TestAuditWritesSecondsAsDurations(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.addAt(s.interval.End-int64(time.Hour), "backup", "took=565s")
+	got := s.audit(`max_over_time(@backup | logfmt | unwrap duration(took) [5m]) > 7200`)
+	assert.Regexp(t, `was 9m25s, at .* The threshold is > 2h0m0s\.`, got.Facts)
+}
