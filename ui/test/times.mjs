@@ -3,9 +3,12 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
 const { moved } = await source('explore/editor/moves.ts');
+const { clockText } = await source('span.ts');
+const { sinceText } = await source('changed/read.ts');
 const { rise } = await source('explore/charts/rise.ts');
 
 const now = Date.UTC(2026, 2, 17, 12);
+const [minute, hour, day] = [60e3, 3600e3, 86400e3];
 const ago = (from, to) => ({ from: String(now - from * 60e3), to: String(now - to * 60e3) });
 
 test('a range moves by half its length, and never into the future', () => {
@@ -49,4 +52,22 @@ test('a chart of counts or sums names its interval', async () => {
   ]) {
     assert.equal(intervalText(query), want, query);
   }
+});
+
+test('a change has a time that is no more exact than it is known', () => {
+  const times = { from: now, to: now + 6 * hour, otherFrom: now - 6 * hour, otherTo: now };
+  const text = (change, minutes, compared = times) => sinceText({ change, since: now + minutes * minute }, compared);
+  const at = (minutes) => clockText(now + minutes * minute);
+  const yesterday = { ...times, otherFrom: now - day, otherTo: times.to - day };
+  assert.deepEqual(
+    [
+      text('more', 48),
+      text('more', 0),
+      text('silent', 0),
+      text('silent', 53),
+      text('new', 1),
+      text('new', 1, yesterday),
+    ],
+    [`≈${at(54)}`, `before ${at(12)}`, `before ${at(0)}`, at(53), at(1), `before ${at(1)}`],
+  );
 });

@@ -1,5 +1,6 @@
 // The answer of /logstore/api/v1/changed, which comes while the store reads: one JSON object a line.
 import { ns, request } from '../api';
+import { dayText } from '../span';
 import type { Compared } from './open';
 
 // Row is one thing that differs. now and other are shares of the lines of its service, between 0 and 1; of a number they
@@ -29,6 +30,21 @@ export interface Row {
 export function nowFrom({ from, to, otherFrom, otherTo }: Compared): number {
   const other = otherTo - otherFrom;
   return Math.max(0.2, Math.min(0.8, other / (other + to - from)));
+}
+
+export const isNew = (r: Row) => r.change === 'new' || r.change === 'level';
+export const hasStopped = (r: Row) => r.change === 'gone' || r.change === 'silent';
+
+// sinceText says when a change began. The store knows the time of a first or last line. Any other start is a bound of a part of
+// the course, and a change that the first part has may be older than the range.
+export function sinceText(r: Row, c: Compared): string {
+  const length = c.to - c.from, part = length / (60 * (1 - nowFrom(c))), text = (t: number, exact = part < 30e3) => dayText(t, length, exact);
+  const isFirstLine = isNew(r) || r.change === 'similar', isLastLine = hasStopped(r) && !r.until && r.since > c.from;
+  const before = (t: number) => `before ${text(Math.ceil(t / 60e3) * 60e3, false)}`;
+  if (isFirstLine && c.otherTo < c.from && r.since >= c.from && r.since < c.from + part) return before(r.since);
+  if (isFirstLine || isLastLine) return text(r.since, r.since % 60e3 !== 0);
+  if (Math.abs(r.since - c.from) < 1) return before(hasStopped(r) ? c.from : c.from + part);
+  return `≈${text(r.since + (hasStopped(r) ? -part : part) / 2)}`;
 }
 
 // Progress says how far it is. left_out are fields that have too many values. At the end, lines counts the lines of the

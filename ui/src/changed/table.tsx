@@ -4,18 +4,15 @@ import { sparkKind, toLevel } from '../level';
 import { isMetric, logPart } from '../logql';
 import { Axis, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
-import { clockText, dayText } from '../span';
+import { clockText } from '../span';
 import { between } from '../time';
 import { bytes, count, number, plural, seconds } from '../units';
 import type { Compared } from './open';
 import { PatternText } from './pattern';
-import { instant, keyOf, mostRows, nowFrom, type Answer, type Row } from './read';
+import { hasStopped, instant, isNew, keyOf, mostRows, nowFrom, sinceText, type Answer, type Row } from './read';
 
 // percent writes a share; one that is above none is never shown as none.
 const percent = (share: number) => (share === 0 ? '0 %' : share < 0.01 ? `${number(Number((share * 100).toPrecision(1)))} %` : `${Math.round(share * 100)} %`);
-
-const isNew = (r: Row) => r.change === 'new' || r.change === 'level';
-const hasStopped = (r: Row) => r.change === 'gone' || r.change === 'silent';
 
 const inSeconds: Record<string, number> = { s: 1, ms: 1e-3, us: 1e-6, ns: 1e-9 };
 
@@ -33,7 +30,7 @@ function figure(r: Row, n: number): string {
 function What({ row }: { row: Row }) {
   const { kind, name, value, level, whole, change, until, tail, earlier } = row;
   const notes = [
-    change === 'level' && `level was ${row.other_level ?? 'different'}`, hasStopped(row) && row.lines > 0 && (until ? `resumed at ${clockText(instant(until))}` : 'stopped within this range'),
+    change === 'level' && `level was ${row.other_level ?? 'different'}`, hasStopped(row) && row.lines > 0 && (until ? `resumed at ≈${clockText(instant(until))}` : 'stopped within this range'),
     kind === 'number' && value && `in ${value.replaceAll('<_>', '…')}`, tail && `typically ${figure(row, tail.median)}`, row.with.length > 0 && `with ${row.with.join(', ').replaceAll('<_>', '…')}`,
     earlier && `compared with ${between(earlier.otherFrom, earlier.otherTo)}`,
   ].filter(Boolean);
@@ -127,7 +124,7 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
           {groups.flatMap((all) => all.slice(0, open[all[0].service] ? mostRows : mostFolded).map((r, i) => (
             <tr key={keyOf(r)} class={i ? 'also' : ''} style={{ '--from': `${100 * nowFrom({ ...asked, ...r.earlier })}%` }}>
               <td class="service"><span class={i ? 'unseen' : ''}>{r.service}</span></td>
-              <td class="since">{r.since ? dayText(r.since, asked.to - asked.from, r.since % 60e3 !== 0) : ''}</td>
+              <td class="since">{r.since ? sinceText(r, { ...asked, ...r.earlier }) : ''}</td>
               <td class="what">
                 <button type="button" title={(r.tail ?? r).logql} onClick={() => find((r.tail ?? r).logql)}><What row={r} /></button>
                 <Details row={r} find={find} />
