@@ -5,6 +5,7 @@ import { source } from '../e2e/source.mjs';
 const { moved } = await source('explore/editor/moves.ts');
 const { clockText } = await source('span.ts');
 const { sinceText } = await source('changed/read.ts');
+const { overlapProblem } = await source('changed/open.ts');
 const { rise } = await source('explore/charts/rise.ts');
 
 const now = Date.UTC(2026, 2, 17, 12);
@@ -69,5 +70,20 @@ test('a change has a time that is no more exact than it is known', () => {
       text('new', 1, yesterday),
     ],
     [`≈${at(54)}`, `before ${at(12)}`, `before ${at(0)}`, at(53), at(1), `before ${at(1)}`],
+  );
+});
+
+test('a baseline must not overlap its range', () => {
+  const overlaps = ([otherFrom, otherTo]) =>
+    !!overlapProblem({ from: 2 * hour, to: 3 * hour, otherFrom: otherFrom * hour, otherTo: otherTo * hour });
+  assert.deepEqual(
+    [
+      [0, 3],
+      [0, 2.5],
+      [2.5, 4],
+      [0, 2],
+      [3, 4],
+    ].map(overlaps),
+    [true, true, true, false, false],
   );
 });

@@ -117,6 +117,14 @@ test('nothing differs, too few lines, a failure in the middle', async () => {
   assert.deepEqual(await what(), ['source db'], 'what was found stays');
 });
 
+test('ranges that overlap are refused', async () => {
+  await show();
+  await page.evaluate((before) => { location.hash += `&before=${before}`; }, `${from - hour}-${from + hour}`);
+  await panel.getByRole('alert').getByText('The baseline overlaps the range.').waitFor();
+  await panel.getByRole('button', { name: 'Custom ranges' }).click();
+  assert.ok(await panel.getByRole('button', { name: 'Compare', exact: true }).isDisabled());
+});
+
 test('a store that cannot compare times says so', async () => {
   await page.route('**/logstore/api/v1/changed*', (r) => r.fulfill({ status: 404, body: 'not found' }));
   await show();

@@ -15,7 +15,7 @@ import { count, plural } from '../units';
 import { amend, go } from '../url';
 import './changed.css';
 import './times.css';
-import { openChanged, type Compared } from './open';
+import { openChanged, overlapProblem, type Compared } from './open';
 import { readChanged, type Answer } from './read';
 import { Table } from './table';
 import { TimesForm } from './times';
@@ -35,7 +35,8 @@ export function ChangedTab({ asked, start, search, typed }: { asked: Compared; s
     const abort = stop.current = new AbortController();
     setError(null);
     setStopped(false);
-    readChanged({ ...asked, automatic: asked.otherTo === asked.from && Math.abs(asked.to - 2 * asked.from + asked.otherFrom) <= 2 }, setAnswer, abort.signal).catch((e) => { if (!abort.signal.aborted) setError(e); });
+    if (overlapProblem(asked)) setError(new Error(overlapProblem(asked)));
+    else readChanged({ ...asked, automatic: asked.otherTo === asked.from && Math.abs(asked.to - 2 * asked.from + asked.otherFrom) <= 2 }, setAnswer, abort.signal).catch((e) => { if (!abort.signal.aborted) setError(e); });
     return () => abort.abort();
   }, [turn]);
   const running = !answer?.done && !error && !stop.current?.signal.aborted;
@@ -67,7 +68,7 @@ export function ChangedTab({ asked, start, search, typed }: { asked: Compared; s
       {stopped && <Notice kind="odd" act={() => setTurn(turn + 1)}>The comparison was stopped.</Notice>}
       {error && (error instanceof LokiError && error.status === 404 ? (
         <div class="empty"><h2>This store cannot compare time ranges</h2><p>Its version does not support this. <a class="link" href={`#/explore?${new URLSearchParams({ q: asked.query, from: String(asked.from), to: String(asked.to) })}`}>Show the lines</a> instead.</p></div>
-      ) : <Notice kind="bad" act={() => setTurn(turn + 1)}><strong>The comparison failed.</strong> {error.message}</Notice>)}
+      ) : <Notice kind="bad" act={overlapProblem(asked) ? undefined : () => setTurn(turn + 1)}><strong>The comparison failed.</strong> {error.message}</Notice>)}
       {!!answer?.rows.length && nearest}
       {isAlone && <div class="empty"><h2>Nothing to compare</h2><p>The baseline has no lines. Choose another one above, or a shorter time range.</p></div>}
       {answer && !isAlone && (answer.rows.length > 0 || !answer.done) && <Table asked={compared} answer={answer} find={find} again={(query) => openChanged({ ...asked, query })} />}

@@ -24,6 +24,10 @@ export function openChanged(asked: Omit<Compared, 'otherFrom' | 'otherTo'> & Par
   go('explore', { ...here, changed: span(from, to), before: span(otherFrom, otherTo), what: query === here.q ? '' : query });
 }
 
+// overlapProblem says why two ranges cannot be compared. Lines that are in both would hide their own change.
+export const overlapProblem = ({ from, to, otherFrom, otherTo }: Omit<Compared, 'query'>) =>
+  (Math.min(to, otherTo, Date.now()) - Math.max(from, otherFrom) > 1e3 ? 'The baseline overlaps the range. Choose a baseline that ends before the range starts.' : '');
+
 export const closeChanged = () => amend({ changed: '', before: '', what: '' }, false);
 
 // comparedBy reads what an address compares; null if it compares nothing.

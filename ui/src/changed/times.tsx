@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { local } from '../time';
 import { readTime, understood } from '../when';
-import type { Compared } from './open';
+import { type Compared, overlapProblem } from './open';
 
 const ends = [
   ['from', 'Range from'],
@@ -24,7 +24,7 @@ export function TimesForm({ asked, compare }: Props) {
   );
   const [from, to, otherFrom, otherTo] = times;
   const tooShort = to - from < 1e3 || otherTo - otherFrom < 1e3 ? 'Each range must end after it starts.' : '';
-  const problem = times.some(Number.isNaN) ? understood : tooShort;
+  const problem = times.some(Number.isNaN) ? understood : tooShort || overlapProblem({ from, to, otherFrom, otherTo });
   const submit = (event: Event) => {
     event.preventDefault();
     if (!problem) compare({ query: asked.query, from, to, otherFrom, otherTo });
