@@ -4,10 +4,10 @@ import { clock, instant } from './zone';
 
 const units: [number, string][] = [[86400e3, 'day'], [3600e3, 'hour'], [60e3, 'minute'], [1e3, 'second']];
 
-// spanText says a length as people do: "hour", "6 hours", "90 minutes".
+// spanText says a length as people do: "hour", "6 hours", "90 minutes", "9.4 minutes".
 export function spanText(ms: number): string {
-  const [size, name] = units.find(([u]) => ms >= u && ms < 100 * u && Math.abs(ms / u - Math.round(ms / u)) < 0.02) ?? units.find(([u]) => ms >= u * 10) ?? units[3];
-  const n = Math.max(1, Math.round(ms / size));
+  const [size, name] = units.find(([u]) => ms >= u && ms < 100 * u && Math.abs(ms / u - Math.round(ms / u)) < 0.02) ?? units.find(([u]) => ms >= u * 1.6) ?? units[3];
+  const n = Math.max(1, Number((ms / size).toFixed(ms < 10 * size && size > 1e3 ? 1 : 0)));
   return n === 1 ? name : `${n} ${name}s`;
 }
 

@@ -10,6 +10,9 @@ import { clock, instant } from './zone';
 const day = 86400e3;
 const periods: Record<string, number> = { yesterday: day, week: 7 * day };
 
+// comparisons are the values of the parameter vs. Without it, the comparison range ends where the range begins.
+export const comparisons = ['', ...Object.keys(periods)];
+
 // shiftOf returns how much earlier the comparison range is: by the length of the range, or by as many days or weeks of
 // the calendar as keep the two apart. Only the part of a range that has passed is compared.
 export function shiftOf(versus: string, times: Times): number {
@@ -23,8 +26,12 @@ export function shiftOf(versus: string, times: Times): number {
 // shiftText names the comparison range of "yesterday" or "week".
 export function shiftText(versus: string, times: Times): string {
   const days = Math.round(shiftOf(versus, times) / day);
-  return days > periods[versus] / day ? `${days} days earlier` : `the same time ${days > 1 ? 'a week ago' : versus}`;
+  return `the same time ${{ 1: 'yesterday', 7: 'a week ago' }[days] ?? `${days} days ago`}`;
 }
+
+// versusChoices lists the comparisons that have different ranges. Of equal ones it keeps the chosen or else the first.
+export const versusChoices = (times: Times, chosen = '') =>
+  comparisons.filter((v) => v === [chosen, ...comparisons].find((w) => shiftOf(w, times) === shiftOf(v, times)));
 
 // Steps is the time axis of Services. It ends at the present at the latest. All numbers but count are milliseconds.
 export interface Steps extends Times {

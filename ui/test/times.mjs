@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
 const { moved } = await source('explore/editor/moves.ts');
-const { clockText } = await source('span.ts');
+const { clockText, spanText } = await source('span.ts');
 const { sinceText } = await source('changed/read.ts');
 const { overlapProblem } = await source('changed/open.ts');
+const { shiftText, versusChoices } = await source('steps.ts');
 const { rise } = await source('explore/charts/rise.ts');
 
 const now = Date.UTC(2026, 2, 17, 12);
@@ -86,4 +87,24 @@ test('a baseline must not overlap its range', () => {
     ].map(overlaps),
     [true, true, true, false, false],
   );
+});
+
+test('each comparison is offered once, and in minutes or hours', () => {
+  const before = (length) => ({ start: now - length, end: now });
+  assert.deepEqual(
+    [hour, day, 7 * day].map((length) => versusChoices(before(length))),
+    [['', 'yesterday', 'week'], ['', 'week'], ['']],
+  );
+  assert.deepEqual(versusChoices(before(7 * day), 'week'), ['week']);
+  assert.deepEqual(
+    [3, 7].map((days) => shiftText('yesterday', before(days * day))),
+    ['the same time 3 days ago', 'the same time a week ago'],
+  );
+  assert.deepEqual([45e3, 90e3, 565e3, 565 * minute, 90 * minute].map(spanText), [
+    '45 seconds',
+    '90 seconds',
+    '9.4 minutes',
+    '9.4 hours',
+    '90 minutes',
+  ]);
 });

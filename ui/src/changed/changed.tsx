@@ -8,7 +8,7 @@ import { Nearest } from '../nearest';
 import { Loading, Notice } from '../parts';
 import { continued, type Search } from '../search/refine';
 import { beforeText, clockText } from '../span';
-import { shiftOf, shiftText } from '../steps';
+import { shiftOf, shiftText, versusChoices } from '../steps';
 import { inAddress, snapped } from '../instants';
 import { between, local, resolveRange, type Range } from '../time';
 import { count, plural } from '../units';
@@ -80,7 +80,7 @@ export function ChangedTab({ asked, start, search, typed }: { asked: Compared; s
 // Between says what is compared, and offers other times to compare with.
 function Between({ asked, answer, start }: { asked: Compared; answer: Answer | null; start: number }) {
   const { from, to, otherFrom, otherTo } = asked, length = to - from, day = 86400e3;
-  const choices = ['', 'yesterday', 'week'].map((versus): [string, number, number] => {
+  const choices = versusChoices({ start: from, end: to }).map((versus): [string, number, number] => {
     const times = { start: from, end: to }, shift = shiftOf(versus, times);
     return [versus ? shiftText(versus, times) : beforeText(length), from - shift, to - shift];
   });
