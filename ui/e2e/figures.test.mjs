@@ -211,9 +211,9 @@ test('marks have their true times, and a service that has left comes last', asyn
   await write('left', now - 15 * hour, now - 14 * hour, () => 'INFO sent');
   await write('search', now - 26 * hour, now - 4 * minute, (at) => `INFO took_ms=${at > now - 2 * hour ? 900 : 40}`);
   await services({});
-  await row('left').getByText('no lines since 18:50').waitFor();
+  await row('left').getByText('no lines since ≈18:50').waitFor();
   assert.equal(await page.locator('.svc').last().textContent(), 'left');
-  await row('search').getByText('slow since 06:45').waitFor();
+  await row('search').getByText('slow since ≈06:45').waitFor();
   await page.getByText('From 02:45.').waitFor();
   assert.deepEqual(await page.locator('.overview .axis').first().locator('i').allTextContents(), [
     '04:00',

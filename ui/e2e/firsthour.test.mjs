@@ -46,11 +46,12 @@ test('a comparison range that begins before the oldest line shows no rise', asyn
   assert.match(await cell('steady', 6), /^−\d %$/);
 });
 
-test('a service that fails steadily is the first problem', async () => {
+test('without an incident, the service with the largest share of errors is first', async () => {
   await open(page, 'services?from=now-20m');
   await row('calm').waitFor();
   assert.deepEqual(await page.locator('.svc').allTextContents(), ['steady', 'orders', 'flaky', 'calm']);
-  assert.equal(await row('steady').locator('a.up').getAttribute('title'), '25 % of the lines');
+  assert.equal(await row('steady').locator('a[href*=error]').getAttribute('title'), '25 % of the lines');
+  assert.equal(await page.locator('.overview :is(.state, .up)').count(), 0);
   await shot(page, 'steady-failures');
 });
 

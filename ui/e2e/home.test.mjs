@@ -92,7 +92,7 @@ async function refreshUntil(holds) {
   }
 }
 
-test('each service has its rate and its p95, and only the slow one and the silent one have a mark', async () => {
+test('each service has its rate and its p95, and only those in trouble have a mark', async () => {
   await openHome();
   const [rates, p95] = [await column(2), await column(8)];
   assert.deepEqual([rates.orders, rates.mailer], ['1/min', '5.2/min']);
@@ -100,8 +100,12 @@ test('each service has its rate and its p95, and only the slow one and the silen
     [p95.orders, p95.auth, p95.stock, p95.search, p95.edge, p95.mailer],
     ['280 ms', '12 ms', '45 ms', '0.5', '18 ms', '–'],
   );
-  const marked = Object.values(await column(0)).filter((text) => /slow|silent/.test(text));
-  assert.deepEqual(marked.sort(), ['mailersilent 13:00–13:50', 'ordersslow 12:00–12:30280 ms → 1.9 s']);
+  const marked = Object.values(await column(0)).filter((text) => /failing|slow|silent/.test(text));
+  assert.deepEqual(marked.sort(), [
+    'mailersilent ≈13:00–13:50',
+    'ordersslow ≈12:00–12:30280 ms → 1.9 s',
+    'paymentsfailing since ≈14:00',
+  ]);
 });
 
 test('a new pattern has its exception, and the list unfolds in place', async () => {
@@ -182,6 +186,7 @@ test('latencies that fail leave the counts, and the marks lead to the cause', as
     .getByRole('link', { name: /^silent/ })
     .getAttribute('href');
   assert.match(silence, new RegExp(`mailer.*from=${time(12, 50)}&to=${time(13, 5)}`));
+  await page.getByRole('button', { name: 'What else changed around 15:00?' }).waitFor();
   await row('orders').getByRole('button', { name: /^slow/ }).click();
   await page.waitForURL(new RegExp(`changed=${time(12)}-${time(12, 30)}`));
 });

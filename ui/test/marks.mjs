@@ -1,15 +1,17 @@
-// The marks of the first page, scored on generated services beside trivial rules. MARKS_SEED draws other services.
+// The single rules that mark a service. Two are scored on generated services, beside trivial rules.
+// MARKS_SEED draws other services.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { generator } from '../e2e/random.mjs';
 import { source } from '../e2e/source.mjs';
 
-const { lastSilence, lastSlowdown } = await source('home/marks.ts');
+const { lastFailure, lastSilence, lastSlowdown } = await source('home/marks.ts');
 const { rateText } = await source('home/table.tsx');
 
 // The default range has 72 steps of 5 minutes, and so has the range before it.
 const count = 72;
 const steps = (value) => Array.from({ length: 2 * count }, (_, i) => value(i));
+const busy = steps(() => 150);
 const { random, below, one, logNormal, wait } = generator(Number(process.env.MARKS_SEED ?? 2));
 
 function poisson(mean) {
@@ -78,7 +80,13 @@ test('a slowdown by a factor of 3 to 10 is marked, but not noise', (t) => {
     const values = Float64Array.from(p95.filter((v) => v >= 0)).sort();
     return values.at(-1) > 2 * values[values.length >> 1];
   };
-  const { found, wrong, baselineWrong } = score(t, faulty, healthy, (p95) => lastSlowdown(p95, 10), twiceTheMedian);
+  const inThreeSteps = (p95) =>
+    lastSlowdown(
+      p95,
+      steps(() => 1),
+      10,
+    );
+  const { found, wrong, baselineWrong } = score(t, faulty, healthy, inThreeSteps, twiceTheMedian);
   assert.ok(found > 0.85 && wrong < 0.03 && baselineWrong > 10 * wrong);
 });
 
@@ -88,10 +96,61 @@ test('a mark has the steps of the latest incident', () => {
   assert.deepEqual(lastSilence(lines, 2), { from: 120, to: 130 });
   assert.deepEqual(lastSilence(lines.slice(0, 123), 2), { from: 120, to: 123 });
   const p95 = steps((i) => (within(i) ? 1900 : 280));
-  assert.deepEqual(lastSlowdown(p95, 10), { from: 120, to: 130, usual: 280, slow: 1900 });
-  assert.equal(lastSlowdown(p95, 2000), undefined);
+  assert.deepEqual(lastSlowdown(p95, busy, 10), { from: 120, to: 130, usual: 280, slow: 1900 });
+  assert.equal(lastSlowdown(p95, busy, 2000), undefined);
   const faster = steps((i) => (i < 100 ? 1900 : 280));
-  assert.equal(lastSlowdown(faster, 10), undefined);
+  assert.equal(lastSlowdown(faster, busy, 10), undefined);
+});
+
+test('a slowdown of one step needs 20 lines, and a height that the comparison range lacks', () => {
+  const spikes = (...at) => steps((i) => (at.includes(i) ? 1000 : 100));
+  assert.deepEqual(lastSlowdown(spikes(100), busy, 10), { from: 100, to: 101, usual: 100, slow: 1000 });
+  assert.equal(lastSlowdown(spikes(100, 130), busy, 10).from, 130);
+  assert.equal(lastSlowdown(spikes(100), busy.with(100, 19), 10), undefined);
+  assert.equal(lastSlowdown(spikes(30, 100), busy, 10), undefined);
+});
+
+test('a run of errors has its steps, also after a much larger one', () => {
+  const runOf = (errorsAt, lines = busy) => {
+    const { from, to, fromStart } = lastFailure(steps(errorsAt), lines, { known: false, step: 300e3, end: 60e3 }) ?? {};
+    return from === undefined ? undefined : [from, to, fromStart];
+  };
+  const usual = (errors) => (i) => errors[i] ?? 3;
+  assert.deepEqual(runOf(usual({ 100: 150 })), [100, 101, false]);
+  assert.deepEqual(runOf(usual({ 100: 150, 102: 150 })), [100, 103, false], 'one good step');
+  assert.deepEqual(runOf(usual({ 130: 150, 131: 150, 132: 150, 142: 45, 143: 45 })), [142, 144, false]);
+  assert.deepEqual(
+    runOf(() => 50),
+    [0, 144, true],
+  );
+  assert.deepEqual(
+    runOf(
+      (i) => Number(i % 3 === 0),
+      steps(() => 1),
+    ),
+    [0, 144, true],
+    'a third of few lines',
+  );
+  const once = (i) => (i === 100 ? 500 : 0);
+  assert.deepEqual(runOf(once, steps(once)), [100, 101, true], 'a job that failed and left');
+  assert.equal(
+    runOf((i) => (i === 100 ? 9 : 0)),
+    undefined,
+    'a few first errors',
+  );
+  assert.equal(
+    runOf(() => 30),
+    undefined,
+    'a steady fifth',
+  );
+  assert.equal(
+    runOf(
+      (i) => (i < 100 ? 3 : 30),
+      steps((i) => (i < 100 ? 150 : 1500)),
+    ),
+    undefined,
+    'more traffic',
+  );
 });
 
 test('a rate has the shortest unit of time with a line', () => {

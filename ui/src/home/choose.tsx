@@ -12,9 +12,9 @@ const orders: Record<string, [text: string, key: (service: Service, steps: Overv
   rise: ['Problems', trouble],
   service: ['Name', (s) => s.name],
   rate: ['Rate', (s) => s.lines.sum],
-  growth: ['Rate change', (s) => s.lines.sum - s.lines.usual],
+  growth: ['Rate change', ({ lines }, seen) => lines.sum / seen.covered - lines.before / seen.coveredBefore],
   errors: ['Errors', (s) => (s.errorsUnknown ? Number.NaN : s.errors.sum)],
-  p95: ['Last p95', ({ latency: l }) => (l ? l.steps[l.last] * (inSeconds[l.unit] ?? Number.NaN) : Number.NaN)],
+  p95: ['Last p95', ({ latency: l }) => (l?.last ? l.last.p95 * (inSeconds[l.unit] ?? Number.NaN) : Number.NaN)],
   volume: ['Volume', (s) => s.size],
 };
 

@@ -1,5 +1,5 @@
-// The two rules that mark a service: it slowed down, or it fell silent. Both compare the service with its own history,
-// so a noisy service or a cron job needs no setting. ui/test/marks.mjs scores them on generated services.
+// The rules that mark a service: it fails, it slowed down, or it fell silent. All compare the service with its own
+// history, so a noisy service or a cron job needs no setting. ui/test/trouble.mjs scores them on generated services.
 
 // History has a value for each step of the comparison range, followed by a value for each step of the range itself.
 // A step without lines is 0 in a history of counts, and NaN in a history of percentiles.
@@ -10,6 +10,9 @@ export interface Run {
   from: number;
   to: number;
 }
+
+// Failure has the errors of its steps. fromStart is set if nothing shows that the service was healthy before it.
+export type Failure = Run & { errors: number; fromStart: boolean };
 
 // Slowdown has the median p95 of the steps before it, and the median p95 of its own steps.
 export interface Slowdown extends Run {
@@ -22,12 +25,51 @@ export interface Slowdown extends Run {
 const stepsBeforeSlowdown = 6;
 const stepsBeforeSilence = 12;
 
-const quantile = (values: number[], q: number) => Float64Array.from(values).sort()[Math.floor(q * values.length)];
+// leastLines is how many lines it takes to judge a p95.
+export const leastLines = 20;
+
+export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);
+
+export const quantile = (all: number[], q: number) => Float64Array.from(all).sort()[Math.floor(q * all.length)];
+
+// lastFailure finds the latest run of errors, by a cumulative sum (CUSUM). Each step adds its errors beyond three times
+// the earlier share, less half an error. A sum that reaches ten before it falls to zero is a run, up to its peak. The
+// steps of a run do not count as earlier steps. range.known is set if the store has lines in the comparison range.
+export function lastFailure(errors: History, lines: History, range: { known: boolean; end: number; step: number }) {
+  // A third of the lines is never usual. If about so many fail throughout, a low ceiling keeps them in one run.
+  const ceiling = sum(errors) >= 0.3 * sum(lines) ? 0.15 : 1 / 3;
+  // Three errors are added, because a few lines without any say little about the share.
+  let [earlierErrors, earlierLines] = [3, 0];
+  let found: Failure | undefined;
+  for (let from = 0; from < lines.length; from++) {
+    const share = Math.min(ceiling, (3 * earlierErrors) / earlierLines);
+    let [total, peak, to, hasRecovered] = [0, 0, from, false];
+    for (let i = from; i < lines.length && !hasRecovered && (total > 0 || i === from); i++) {
+      total += errors[i] - Math.min(ceiling * lines[i], share * lines[i] + Math.min(0.5, lines[i] / 10));
+      if (total > peak) [peak, to] = [total, i + 1];
+      // A large sum falls slowly, and would hide the next run. Two good steps end a run, or a last one of five minutes.
+      const isLong = i > to || (i === lines.length - 1 && (range.end % range.step || range.step) >= 300e3);
+      const due = (sum(errors.slice(from, to)) / sum(lines.slice(from, to))) * sum(lines.slice(to, i + 1));
+      hasRecovered = peak >= 10 && isLong && sum(errors.slice(to, i + 1)) < due / 2 - 3;
+    }
+    if (peak < 10) {
+      [earlierErrors, earlierLines] = [earlierErrors + errors[from], earlierLines + lines[from]];
+      continue;
+    }
+    // With few later lines, a run has ended once it has been over for longer than it lasted.
+    const goesOn = !hasRecovered && (total > 0 || to === lines.length - 1) && lines.length - to <= to - from;
+    const fromStart = earlierLines < 50 && !(range.known && from >= lines.length / 2);
+    found = { from, to: goesOn ? lines.length : to, errors: sum(errors.slice(from, to)), fromStart };
+    from = found.to - 1;
+  }
+  return found;
+}
 
 // lastSlowdown finds the latest slowdown: three or more steps in a row whose p95 is more than twice the median of the
 // earlier steps, and 1.5 times the value that nine in ten of them stayed below. The steps of a slowdown do not count as
-// earlier steps, and steps without a value are skipped. A rise below leastRise is never a slowdown.
-export function lastSlowdown(p95: History, leastRise: number): Slowdown | undefined {
+// earlier steps, and steps without a value are skipped. A rise below leastRise is never a slowdown. Fewer steps are
+// enough if they have leastLines, and reach 2.5 times the highest earlier value.
+export function lastSlowdown(p95: History, lines: History, leastRise: number): Slowdown | undefined {
   const steps = [...p95.keys()].filter((i) => p95[i] >= 0);
   const values = steps.map((i) => p95[i]);
   const earlier = values.slice(0, stepsBeforeSlowdown);
@@ -35,7 +77,10 @@ export function lastSlowdown(p95: History, leastRise: number): Slowdown | undefi
   for (let i = earlier.length; i < values.length; i++) {
     const usual = quantile(earlier, 0.5);
     const limit = Math.max(2 * usual, 1.5 * quantile(earlier, 0.9), usual + leastRise);
-    if (!(Math.min(values[i], values[i + 1], values[i + 2]) > limit)) {
+    const above = steps.slice(i, i + 3).filter((_, k) => Math.min(...values.slice(i, i + k + 1)) > limit);
+    // A spike in the comparison range counts as an earlier step: it shows what the service does at times.
+    const isSpike = above.some((step) => step >= p95.length / 2 && p95[step] >= 2.5 * Math.max(...earlier));
+    if (above.length < 3 && !(isSpike && sum(above.map((step) => lines[step])) >= leastLines)) {
       earlier.push(values[i]);
       continue;
     }

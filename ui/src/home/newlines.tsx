@@ -10,13 +10,14 @@ import { Spark } from '../parts';
 import { continued } from '../search/refine';
 import { labelTerm } from '../search/write';
 import { clockText, dayText, spanText } from '../span';
+import { timeOf } from '../steps';
 import { local } from '../time';
 import { plural } from '../units';
 import { address } from '../url';
 import { useKeptFocus } from './refresh';
 import { inScope, scopeSelector } from './scope';
 import type { Overview } from './services';
-import { stateOf } from './trouble';
+import { mainIncident, stateOf } from './trouble';
 
 interface NewLine {
   since: number;
@@ -125,24 +126,24 @@ export function NewLines({ found, seen, other }: Props) {
   const first = byTime(ranked.slice(0, mostFolded));
   const more = byTime(ranked.slice(mostFolded));
   const length = seen.end - seen.asked.start;
-  const since = first[0]?.since;
+  const incident = mainIncident(seen.services, seen);
+  const since = incident ? timeOf(seen, incident.from) : first[0]?.since;
   const { otherFrom, otherTo } = timesOf(seen);
   const minutes = Math.round((otherTo - otherFrom) / 60e3);
   const quarter = spanText(minutes > 1 ? minutes * 60e3 : otherTo - otherFrom);
   const baseline = seen.known ? other : `the first ${quarter} of logs`;
   const compare = () => {
-    if (!seen.known) return openChanged(timesOf(seen), true);
+    if (!seen.known && !incident) return openChanged(timesOf(seen), true);
     const { query } = timesOf(seen);
     const { start, end, shift } = seen;
-    // The cause of the first new line may be a little earlier, and of many lines the store reads only a sample.
-    const from = since ? Math.floor((since - length / 36) / 60e3) * 60e3 : start;
-    const to = Math.min(end, since ? from + Math.max(length / 6, 120e3) : end);
-    openChanged({
-      query,
-      from,
-      to,
-      ...(shift > Math.ceil(end - start) && { otherFrom: from - shift, otherTo: to - shift }),
-    });
+    // The cause may be a little earlier, and of many lines the store reads only a sample.
+    const lead = since && Math.min(length / 36, (since - seen.first) / 2);
+    const from = since ? Math.floor((since - lead) / 60e3) * 60e3 : start;
+    const to = Math.min(timeOf(seen, incident?.to ?? seen.count), since ? from + Math.max(length / 6, 120e3) : end);
+    // The baseline of a young store begins with its oldest line at the earliest.
+    const young = seen.first < from && { otherFrom: Math.max(seen.first, 2 * from - to), otherTo: from };
+    const shifted = shift > Math.ceil(end - start) && { otherFrom: from - shift, otherTo: to - shift };
+    openChanged({ query, from, to, ...(seen.known ? shifted : young) });
   };
   const searchOf = ({ service, query }: NewLine) => {
     const terms = [scopeSelector(seen.scope), service && labelTerm(seen.label, service)];
@@ -194,7 +195,7 @@ export function NewLines({ found, seen, other }: Props) {
         <li key="compare">
           <button type="button" class="else" onClick={compare}>
             <Icon name="git-compare-arrows" />
-            {since ? `What else changed around ${dayText(since, length)}?` : 'What changed?'}
+            {since ? `What ${lines.length ? 'else ' : ''}changed around ${dayText(since, length)}?` : 'What changed?'}
             <span class="quiet">Compare fields, patterns and numbers</span>
           </button>
         </li>
