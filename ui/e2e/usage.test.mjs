@@ -123,7 +123,7 @@ test('a flush brings the stored bytes of each day', { timeout: 120e3 }, async ({
   );
   await page
     .locator('.totals')
-    .getByText(new Date(now - 30 * hour).toISOString().slice(0, 10))
+    .getByText(new Date(now - 47 * hour).toISOString().slice(0, 10))
     .waitFor();
   assert.equal(disks.length, process.platform === 'linux' ? 1 : 0);
   for (const disk of disks) await page.getByText(disk.outlook).waitFor();

@@ -29,11 +29,11 @@ test('the service whose errors rose most is on top, and a click finds them', asy
   await open(page, place);
   const rows = page.locator('.overview tbody tr');
   await rows.filter({ hasText: '20×' }).waitFor();
-  const seen = (await rows.evaluateAll((all) => all.map((r) => [r.cells[0], r.cells[5], r.cells[6]].map((c) => c.textContent)))).filter(([name]) => ['risen', 'steady', 'calm'].includes(name));
+  const seen = (await rows.evaluateAll((all) => all.map((r) => [r.querySelector('.svc'), r.cells[5], r.cells[6]].map((c) => c.textContent)))).filter(([name]) => ['risen', 'steady', 'calm'].includes(name));
   assert.deepEqual(seen, [['risen', '40', '20×'], ['steady', '21', '+5 %'], ['calm', '0', '–']]);
   assert.deepEqual(await look(page, 'services'), []);
   await page.getByRole('button', { name: 'Service', exact: true }).click();
-  assert.deepEqual((await rows.locator('td:first-child').allTextContents()).filter((n) => ['risen', 'steady', 'calm'].includes(n)), ['calm', 'risen', 'steady']);
+  assert.deepEqual((await rows.locator('.svc').allTextContents()).filter((n) => ['risen', 'steady', 'calm'].includes(n)), ['calm', 'risen', 'steady']);
   await rows.filter({ hasText: 'risen' }).getByRole('link', { name: '40' }).click();
   await page.waitForURL(/explore/);
   const asked = new URLSearchParams(new URL(page.url()).hash.split('?')[1]);

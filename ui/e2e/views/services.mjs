@@ -13,9 +13,13 @@ test('the first page names each column once, and says how to save a query', asyn
 });
 
 test('300 services are filtered and sorted, and the address keeps both', async () => {
+  // Only the services that are sorted below have enough lines for a p95.
   const streams = Array.from({ length: 299 }, (_, i) => ({
     stream: { service_name: `${i % 100 === 99 ? 'Pay' : 'web'}-${i}` },
-    values: Array.from({ length: 20 }, (_, k) => [nano(noon - 60e3 + k), `level=info msg=served took=${i + 1}ms`]),
+    values: Array.from({ length: i % 100 >= 98 ? 20 : 1 }, (_, k) => [
+      nano(noon - 60e3 + k),
+      `level=info msg=served took=${i + 1}ms`,
+    ]),
   }));
   const init = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ streams }) };
   assert.equal((await fetch(`${store}/loki/api/v1/push`, init)).status, 204);
