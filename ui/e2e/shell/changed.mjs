@@ -93,14 +93,16 @@ test('another time to compare with, and a click that finds the lines', async () 
 test('the first page has the new kinds of lines, the earliest on top', async () => {
   await push({ service_name: 'pricing' }, [[nano(from - hour / 2), 'level=info msg=fine'], [nano(from + hour / 2), 'level=error msg="call to orders failed: context deadline exceeded"']]);
   said.lines = [...rows(from), { read: 49818, of: 49818, lines: 24900 }];
-  await page.goto(`${said.url}/ui/#/services?from=${from}&to=${from + hour}`);
+  // The scope leaves out the lines of other tests, whose incidents would choose the time to compare.
+  await page.goto(`${said.url}/ui/#/services?from=${from}&to=${from + hour}&scope={service_name="pricing"}`);
   const lines = page.locator('.new li a');
   await lines.nth(1).waitFor();
   assert.deepEqual(await lines.evaluateAll((all) => all.map((a) => [...a.children].slice(1, 4).map((c) => c.textContent).join(' '))), ['warn auth cache disabled, unknown key cache.adress in config', 'error pricing call to … failed: context deadline exceeded']);
   assert.deepEqual(await look(page, 'new-lines'), []);
   await page.getByRole('button', { name: /^What else changed around \d\d:00/ }).click();
   await panel.getByText('source db').waitFor();
-  assert.deepEqual([said.asked.start, said.asked.query], [`${from - 2 * 60e3}000000`, '{service_name=~".+"}']);
+  assert.equal(said.asked.start, `${from - 2 * 60e3}000000`);
+  assert.match(said.asked.query, /^\{service_name=~"\.\+", ?service_name="pricing"\}$/);
 });
 
 test('nothing differs, too few lines, a failure in the middle', async () => {
