@@ -27,7 +27,7 @@ test('the first page names the cause, and one click shows its records', async ()
   const pattern = page.locator('.new li a', { hasText: cause, has: page.getByTitle(service, { exact: true }) }).first();
   await pattern.waitFor();
   const latencies = await page.getByTitle(/^p95 of/).allTextContents();
-  assert.equal(latencies.filter((text) => /^[\d.]+ [mµ]?s$/.test(text)).length, 4, String(latencies));
+  assert.equal(latencies.filter((text) => /^≈?[\d.]+ [mµ]?s$/.test(text)).length, 4, String(latencies));
   await picture('services');
   await click(pattern);
   await everyRowHasTheCause();
