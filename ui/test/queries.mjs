@@ -5,8 +5,24 @@ import { source } from '../e2e/source.mjs';
 const { canSplit, splitBy, withFigure } = await source('explore/charts/split.ts');
 const { titleOf } = await source('explore/charts/title.ts');
 const { allLevels, levelsIn, onlyLevels } = await source('explore/fields/levels.ts');
-const { isMetric, logPart } = await source('logql.ts');
+const { firstError, isMetric, logPart } = await source('logql.ts');
 const { labelsText, readLabels, ruleYAML, toStored } = await source('saved/rule.ts');
+
+test('comparisons without a comma are one filter', () => {
+  for (const filter of [
+    'customer="acme" status>=500',
+    'status>=500 took>1.5s size<3kB a!=`b c=1`',
+    '(a="b" c==1) (d=~"e" or f<-2)',
+    'a=ip("::1")\n  b>1',
+  ]) {
+    const log = `{a="b"} | json | ${filter}`;
+    assert.equal(firstError(log), null, log);
+    assert.deepEqual([isMetric(log), logPart(log)], [false, log]);
+    const metric = `sum by (a) (count_over_time(${log} [5m])) > 1`;
+    assert.deepEqual([isMetric(metric), logPart(metric)], [true, log]);
+  }
+  assert.equal(isMetric('{a="b"} | c="d"e>=500'), false);
+});
 
 test('a chart is split by a label or a field', () => {
   const pod = { name: 'pod', sources: ['label'] };
