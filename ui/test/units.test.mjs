@@ -1,6 +1,7 @@
 // The functions of the page that need neither a browser nor a store.
 import './search.mjs';
 import './lines.mjs';
+import './tail.mjs';
 import './trace.mjs';
 import './times.mjs';
 import './queries.mjs';

@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Entry } from '../../api';
 import { Icon } from '../../icons/icon';
 import { levelOf, levels, type Level } from '../../level';
+import { Notice } from '../../parts';
 import type { Settings } from '../../store';
 import { local } from '../../time';
 import { count, plural } from '../../units';
@@ -38,16 +39,16 @@ export function Live({ live: { state, query, paused, pause, stop, on }, settings
     <>
       <div class="tools livebar">
         <strong class={`pulse ${paused ? 'paused' : state.status}`}>{state.status === 'live' ? (paused ? 'Paused' : 'Live') : !on ? `Ended at ${local(state.at).slice(11)}` : 'Connecting…'}</strong>
-        {state.reason && <span class="bad">{state.reason}</span>}
         <span class="quiet">{count(state.entries.length)} {state.entries.length === 1 ? 'line' : 'lines'}</span>
-        {state.dropped > 0 && <span class="bad">{plural(state.dropped, 'line')} dropped: lines arrived too fast</span>}
-        {state.gap && <span class="bad">Some lines were missed while disconnected</span>}
+        {state.dropped > 0 && <span class="bad" role="status">{plural(state.dropped, 'line')} dropped: lines arrived too fast</span>}
         {state.forgotten > 0 && <span class="quiet">{plural(state.forgotten, 'older line')} discarded</span>}
         <span class="levels" role="group" aria-label="Levels">{all.map((l) => <button key={l} class={`lvl ${l}`} aria-pressed={!kept.length || kept.includes(l)} onClick={(e) => setKept(turned(kept.length ? kept : null, all, l, e.ctrlKey || e.metaKey))}>{l}</button>)}</span>
         <span class="grow" />
         <Save what={plural(entries.length, 'line')} save={(form) => download(form, entries, settings.columns)} />
         {on ? <button class="b quiet" onClick={pause}><Icon name={paused ? 'play' : 'pause'} />{paused ? 'Resume' : 'Pause'}<kbd class="wide">Space</kbd></button> : <button class="b quiet" onClick={stop}>Back to results</button>}
       </div>
+      {state.reason && <Notice kind="bad">{state.reason}</Notice>}
+      {state.gap > 0 && <Notice kind="odd">The connection broke at {local(state.gap).slice(11)}, so lines may be missing. Run the query to see all lines.</Notice>}
       {entries.length > 0 ? <LogList query={query} entries={entries} settings={settings} change={change} marked="" open={open} show={show} sortBy={sortBy} />
         : <div class="empty"><h2>{on ? 'Waiting for lines…' : 'No lines received'}</h2><p>{on ? 'New lines appear here as they arrive.' : 'No matching lines arrived during the live tail.'}</p></div>}
     </>
