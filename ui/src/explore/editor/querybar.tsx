@@ -4,7 +4,7 @@ import { Icon } from '../../icons/icon';
 import { openAlert } from '../../saved/openalert';
 import { SaveButton } from '../../saved/save';
 import { forAlert } from '../../search/pipes';
-import type { Search } from '../../search/refine';
+import { type Search, searchOf } from '../../search/refine';
 import type { Settings } from '../../store';
 import { resolveRange } from '../../time';
 import type { Fault } from '../answer';
@@ -20,7 +20,7 @@ interface Props {
   // logql is that of the query in the address. It is empty while a search has no translation.
   logql: string; piped?: { search: Search; columns: Column[] }; fault: Fault | null;
   asked: Asked; blank: boolean; live: ReturnType<typeof useLive>; every: number; refresh: (seconds: number) => void; recent: boolean; setRecent: (on: boolean) => void;
-  typed: (text: string) => void; run: (query?: string, change?: Partial<Asked>) => void; startLive: () => void; help: () => void; helps: boolean; settings: Settings;
+  text: { current: string }; typed: (text: string) => void; run: (query?: string, change?: Partial<Asked>) => void; startLive: () => void; help: () => void; helps: boolean; settings: Settings;
 }
 
 const beats: [seconds: number, text: string][] = [[5, '5 seconds'], [15, '15 seconds'], [60, 'minute'], [300, '5 minutes']];
@@ -29,17 +29,25 @@ const beats: [seconds: number, text: string][] = [[5, '5 seconds'], [15, '15 sec
 export const refreshSeconds = (text: string) => beats.find(([seconds]) => seconds === Number(text))?.[0] ?? 0;
 
 // QueryBar is where a query is written and run. What else changes, such as the time, runs it as well.
-export function QueryBar({ asked: { query, range, turn, column }, logql, piped, fault, blank, live, every, refresh, recent, setRecent, typed, run, startLive, help, helps, settings }: Props) {
+export function QueryBar({ asked: { query, range, turn, column }, logql, piped, fault, blank, live, every, refresh, recent, setRecent, text, typed, run, startLive, help, helps, settings }: Props) {
   const [focus, setFocus] = useState(false);
-  const alert = () => openAlert({ query: piped ? forAlert(piped.search, column) : query, range });
+  // What is saved or copied must be what is shown, so a text that has not been run is run first.
+  const runTyped = () => { if (text.current !== query) run(); };
+  const alert = async () => {
+    const q = text.current, { start, end } = resolveRange(range);
+    runTyped();
+    // The form shows the error of a search that has no translation.
+    const search = q === query && logql ? piped?.search : await searchOf(q, start, end).catch(() => null);
+    openAlert({ query: search?.pipes ? forAlert(search, column) : q, range });
+  };
   return (
     <form class="ask" onSubmit={(e) => { e.preventDefault(); run(); }}>
       <div class={`query${focus ? ' on' : ''}`} onFocusIn={(e) => setFocus(!!(e.target as Element).closest('.cm-editor'))} onFocusOut={() => setFocus(false)}>
         <Icon name="search" />
         <Editor value={query} turn={String(turn)} onChange={typed} onRun={() => run()} scope={() => resolveRange(range)} fault={fault} />
         <span class="tools">
-          <SaveButton query={query} logql={logql} columns={piped?.columns} alert={alert} range={range} settings={settings} />
-          <button type="button" class="b quiet" disabled={!logql} aria-label="Alert" title="Create an alert rule from this query" onClick={alert}><Icon name="bell-plus" /><span class="offer">Alert</span></button>
+          <SaveButton blank={blank} opening={runTyped} query={query} logql={logql} columns={piped?.columns} alert={alert} range={range} settings={settings} />
+          <button type="button" class="b quiet" disabled={blank} aria-label="Alert" title="Create an alert rule from this query" onClick={alert}><Icon name="bell-plus" /><span class="offer">Alert</span></button>
           <button type="button" class="b quiet icon" aria-label="Saved and recent queries" aria-expanded={recent} title="Saved and recent queries" onClick={() => setRecent(true)}><Icon name="rotate-ccw-clock" /></button>
           <button type="button" class="b quiet icon" aria-label="Query help" aria-expanded={helps} title="Query help and keyboard shortcuts (?)" onClick={help}><Icon name="book-open" /></button>
         </span>
