@@ -21,10 +21,27 @@ test('a variable in a string or a comment is text', () => {
   assert.equal(withVariables(query('$__interval'), '5s'), query('5s'));
 });
 
-test('the command of a chart has its step, and no step that is cut', () => {
-  const range = { from: '1700000010000', to: '1700003610000' };
-  const text = command('sum(count_over_time({a="b"}[$__step]))', range, { step: 60e3 });
-  assert.match(text, / -from=2023-11-14T22:15:00.000Z -to=2023-11-14T23:13:00.000Z -step=60000ms .*\[60000ms]\)\)'$/);
+test('the commands of a chart have its cut steps, and nothing outside its range', () => {
+  const [start, end] = [1700000010000, 1700003610000];
+  const asked = (query, answer) =>
+    command(query, { from: `${start}`, to: `${end}` }, { start, end, step: 60e3, answer })
+      .split(' &&\n')
+      .map((line) => line.replaceAll('2023-11-14T', '').match(/-(now|from|to)=\S+|\[.*?][^)]*/g).join(' '));
+  assert.deepEqual(asked('sum(count_over_time({a="b"}[$__step]))', {}), [
+    '-now=22:14:00.000000001Z [30000000001ns] offset 1ns',
+    '-from=22:15:00.000Z -to=23:13:00.000Z [60000ms]',
+    '-now=23:13:30.000Z [29999999999ns] offset 1ns',
+  ]);
+  // The chart of a rate has whole steps at both ends.
+  assert.deepEqual(asked('sum(rate({a="b"}[$__step]))', { partial: new Map() }), [
+    '-now=22:14:30.000Z [60000ms] offset 1ns',
+    '-from=22:15:00.000Z -to=23:13:00.000Z [60000ms]',
+    '-now=23:13:30.000Z [60000ms] offset 1ns',
+  ]);
+  assert.deepEqual(asked('sum(rate({a="b"}[5m]))', { partial: new Map() }), [
+    '-from=22:14:00.000Z -to=23:13:00.000Z [5m]',
+    '-now=23:13:30.000Z [5m]',
+  ]);
 });
 
 test('a command is quoted alike for sh and fish', () => {
