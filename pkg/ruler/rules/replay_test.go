@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,6 +42,8 @@ func TestReplayOfExamples(t *testing.T) {
 		got := []string{}
 		for _, f := range fired.Listed {
 			got = append(got, fmt.Sprintf("%d-%d", minute(f.From), minute(f.To)))
+			require.Equal(t, !strings.ContainsFunc(e.Holds[:minute(f.From)], func(r rune) bool { return r != 'x' }),
+				f.AlreadyActive, e.Holds)
 		}
 		require.Equal(t, e.Fires, got, e.Holds)
 	}

@@ -10,7 +10,7 @@ import { Loading, Locked, Notice } from '../parts';
 import { withoutRanking, withStats } from '../search/pipes';
 import { withWorseLevels } from '../search/refine';
 import { nameText } from '../search/write';
-import { niceStep, resolveRange, untilNow } from '../time';
+import { niceStep, type Range, rangeText, resolveRange, untilNow } from '../time';
 import { Trial } from './alerttrial';
 import { Findings, useAudit } from './audit';
 import { copy } from './copy';
@@ -29,6 +29,15 @@ import { TestAlert } from './testalert';
 type Place = Pick<ListedRule, 'namespace' | 'group'>;
 
 const durations = ['1m', '5m', '15m', '1h'];
+
+const usualRanges = ['1h', '6h', '24h', '7d'].map((length) => ({ from: `now-${length}`, to: 'now' }));
+
+// anHourAtLeast widens a short range. In a few minutes around an incident, a rare event would look usual.
+function anHourAtLeast(range: Range): Range {
+  const { start, end } = untilNow(resolveRange(range));
+  if (end - start >= 3600e3) return range;
+  return range.to === 'now' ? usualRanges[0] : { from: `${end - 3600e3}`, to: `${end}` };
+}
 
 type Props = Asked & { close: () => void };
 
@@ -72,9 +81,9 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   const box = useRef<HTMLElement>(null);
   useEffect(() => box.current!.querySelector<HTMLElement>(query ? 'input' : 'textarea')!.focus(), []);
 
-  const { start: selected, end } = useMemo(() => untilNow(resolveRange(range)), [range]);
-  // In a few minutes around an incident, a rare event would look usual.
-  const start = Math.min(selected, end - 3600e3);
+  const [ranges] = useState(() => new Map([anHourAtLeast(range), ...usualRanges].map((r) => [rangeText(r), r])));
+  const [tried, setTried] = useState([...ranges.keys()][0]);
+  const { start, end } = useMemo(() => untilNow(resolveRange(ranges.get(tried)!)), [tried]);
   const step = Math.max(60e3, niceStep(end - start, 1500));
   const preview = usePreview(input, edit?.rule.expr, start, end, step);
   const previewed = preview?.of === input;
@@ -90,7 +99,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
   const window = metric ? windowOf(input.q).replace(/^\$.*/, '5m') : (input.window ?? form?.window);
   // A job that is silent has no lines in the range of the preview.
   const since = Math.min(start, end - durationMs(window));
-  const { labels, fields, error } = useLabels(search?.logql ?? logPart(expr) ?? '', since, start, end);
+  const { labels, fields, error } = useLabels(search?.logql ?? logPart(expr) ?? '', since, end);
   const taken = (existing ?? []).map((r) => ruleName(r.rule));
   const typedName = details.name ?? (accepted.current ? proposeName(accepted.current, taken) : '');
   const name = typedName.trim();
@@ -153,6 +162,11 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
       ({ form }) => change({ q: form.q }),
       (e) => setStatus({ error: e.message }),
     );
+  };
+  // Another range tries the same rule, so a proposed threshold stays.
+  const tryOver = (text: string) => {
+    setTried(text);
+    setInput((now) => ({ ...now, ...(compares(when) && threshold && { threshold }) }));
   };
   const simpler = !rule && search && withoutRanking(search);
   const wider = records ? undefined : withWorseLevels(input.q);
@@ -276,9 +290,10 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                   or a job stops logging, use “Has not logged for”.
                 </p>
               )}
+              <Choice label="Preview range" value={tried} values={[...ranges.keys()]} set={tryOver} />
               {rule && <Trial {...{ rule, found, start, end, step }} {...preview?.chart} />}
               <Findings
-                {...{ found, search, start, end }}
+                {...{ found, search, start: since, end }}
                 warnings={preview?.chart?.warnings}
                 errors={[error, unlisted]}
               />

@@ -147,7 +147,9 @@ function verdict({ rule, found }: Props) {
       {side && rule.form.when !== 'none' && ` ${side} ${written(rule.limit, unitNamed(rule.unit))}`}
       {names[0] && ` for ${names.slice(0, 3).join(', ')}`}
       {names.length > 3 && ' and others'}, {once ? 'from' : 'last at'} {dated(last.from)}
+      {last.already_active && ' or earlier'}
       {open ? `, and was still firing at ${dated(open.to)}` : once && ` to ${dated(last.to)}`}.
+      {firings.some((firing) => firing.already_active) && ' Its condition already held at the start of this range.'}
     </span>
   );
 }

@@ -6,12 +6,12 @@ import { useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
 import { selectorOf } from '../logql';
 
-// useLabels returns the labels of the streams of a log query since a time, and its fields from start on.
-export function useLabels(log: string, since: number, start: number, end: number) {
+// useLabels returns the labels of the streams of a log query and its fields.
+export function useLabels(log: string, start: number, end: number) {
   const selector = selectorOf(log);
   const { data = [], error } = useLoad(
-    async (signal) => (selector ? labelNames(since, end, selector, signal) : []),
-    [selector, since],
+    async (signal) => (selector ? labelNames(start, end, selector, signal) : []),
+    [selector, start],
   );
   const { data: fields = [], error: ofFields } = useLoad(async () => {
     const known = await knownFields(log);
@@ -20,7 +20,7 @@ export function useLabels(log: string, since: number, start: number, end: number
         .filter((f) => isGroup(f) && !isMeasure(f))
         .map((field) => field.title);
     return selector ? (await detectedFields(log, start, end, true)).map((field) => field.label) : [];
-  }, [log]);
+  }, [log, start]);
   const labels = data.filter((name) => !name.startsWith('__'));
   return { labels, fields, error: error ?? ofFields };
 }

@@ -10,6 +10,7 @@ import { compares, mayGroup, proposeThreshold } from './rule';
 interface Preview {
   // of is the input that this is the preview of.
   of: Form;
+  start: number;
   // rule is missing if the store has refused the input.
   rule?: Meaning;
   search?: Search | null;
@@ -29,7 +30,7 @@ export function usePreview(input: Form, expr: string | undefined, start: number,
   const [preview, set] = useState<Preview>();
   useEffect(() => {
     const stop = new AbortController();
-    const next: Preview = { of: input };
+    const next: Preview = { of: input, start };
     const ask = (form: Form) => draft(form, { expr, start: ns(start), end: ns(end) }, stop.signal);
     const run = async () => {
       const metric = isMetric(input.q);
@@ -49,7 +50,7 @@ export function usePreview(input: Form, expr: string | undefined, start: number,
       const orLess = (query: string) => (error: LokiError) =>
         error.status === 400 ? load(query, Math.max(60e3, niceStep(end - start, 500))) : Promise.reject(error);
       next.chart =
-        (known?.rule?.watched === rule.watched && !known.chart?.onlyFiring && known.chart) ||
+        (known?.start === start && known.rule?.watched === rule.watched && !known.chart?.onlyFiring && known.chart) ||
         (await load(rule.watched, step).catch(orLess(rule.watched)).catch(orLess(rule.expr)));
       const { series } = next.chart;
       if (input.threshold !== undefined || !compares(rule.form.when)) return;
