@@ -26,7 +26,12 @@ test('the commands of a chart have its cut steps, and nothing outside its range'
   const asked = (query, answer) =>
     command(query, { from: `${start}`, to: `${end}` }, { start, end, step: 60e3, answer })
       .split(' &&\n')
-      .map((line) => line.replaceAll('2023-11-14T', '').match(/-(now|from|to)=\S+|\[.*?][^)]*/g).join(' '));
+      .map((line) =>
+        line
+          .replaceAll('2023-11-14T', '')
+          .match(/-(now|from|to)=\S+|\[.*?][^)]*/g)
+          .join(' '),
+      );
   assert.deepEqual(asked('sum(count_over_time({a="b"}[$__step]))', {}), [
     '-now=22:14:00.000000001Z [30000000001ns] offset 1ns',
     '-from=22:15:00.000Z -to=23:13:00.000Z [60000ms]',
@@ -42,6 +47,12 @@ test('the commands of a chart have its cut steps, and nothing outside its range'
     '-from=22:14:00.000Z -to=23:13:00.000Z [5m]',
     '-now=23:13:30.000Z [5m]',
   ]);
+});
+
+test('a chart of three steps is copied as three instant queries', () => {
+  const range = { from: '1700000010000', to: '1700000130000' };
+  const shown = { start: +range.from, end: +range.to, step: 60e3, answer: {} };
+  assert.equal(command('count_over_time({a="b"}[$__step])', range, shown).match(/instant-query/g).length, 3);
 });
 
 test('a command is quoted alike for sh and fish', () => {
