@@ -23,6 +23,8 @@ test('a search is told from LogQL', () => {
     'path:/users/{id}',
     '{"user":1}',
     '{a="b"} timeout',
+    '{a="b"} |> "<_> c" AND ann',
+    '{a="b"} | c="d" AND ann',
     '{a="}"} -"x"',
     '{a="b"} (x OR y)',
   ];
@@ -34,6 +36,7 @@ test('a search is told from LogQL', () => {
     '{a',
     '{a="b"}  |= "x"',
     '{a="b"} != "x"',
+    '{a="b"} | c="d" AND e>1',
     '{a="b"}\n# all\n| json',
     '({a="b"})',
     'sum(',

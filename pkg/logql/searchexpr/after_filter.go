@@ -23,6 +23,8 @@ var (
 	notATerm = regexp.MustCompile(`^(?:$|[|,){}=<>~]|![=~>]|\[\d\w*\]|(?i:and|or)(?:[^\pL\w]|$)|` +
 		`(?:logfmt|line_format|label_format|decolorize|unwrap)(?:[\s|]|$)|(?:pattern|regexp)\s+["\x60]|` +
 		`(?:json|unpack)\s*\|)`)
+	// leadingAnd matches an AND before terms. One before a comparison of LogQL is a part of wholeFilter.
+	leadingAnd = regexp.MustCompile(`^AND\s+`)
 	// detachedUnit matches the end of "took > 1 s". As a term, the unit would be a word of nearly every line.
 	detachedUnit = regexp.MustCompile(`(?i)^\d\s+(?:[nuµm]?s|[mhdwk%]|[kmgt]?i?b|` +
 		`(?:m?sec|(?:milli)?second|milli|min|minute|hour|day|byte)s?)(?:[\s|),]|$)`)
@@ -30,5 +32,6 @@ var (
 
 // BeginsWithTerm reports whether the text after a filter of LogQL begins with a term.
 func BeginsWithTerm(text string) bool {
-	return !notATerm.MatchString(text[len(logQLSpace.FindString(text)):])
+	text = text[len(logQLSpace.FindString(text)):]
+	return !notATerm.MatchString(text[len(leadingAnd.FindString(text)):])
 }

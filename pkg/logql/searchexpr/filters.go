@@ -50,6 +50,7 @@ func (p *parser) selection(logQL string, inner bool) (nodes []*Node, filters []F
 			p.pos = len(p.Text) - len(after)
 		case wherePipe.MatchString(rest), BeginsWithTerm(rest):
 			p.pos += len(wherePipe.FindString(rest))
+			p.pos += len(leadingAnd.FindString(p.rest()))
 			filter.Where = p.where()
 			filter.Span = p.since(from)
 		default:

@@ -27,6 +27,9 @@ func TestTermsAfterAFilterAreAWhere(t *testing.T) {
 				got, err := Parse(before + " " + terms)
 				require.NoError(t, err, "%s %s", before, terms)
 				assert.Equal(t, want.Translation(&Advice{}), got.Translation(&Advice{}))
+				got, err = Parse(before + " AND " + terms)
+				require.NoError(t, err, "%s AND %s", before, terms)
+				assert.Equal(t, want.Translation(&Advice{}), got.Translation(&Advice{}))
 			}
 		}
 	}
@@ -51,6 +54,7 @@ func TestMistakesAfterAStageStayErrors(t *testing.T) {
 			`| json a="b" c`, `| logfmt a b`, `| pattern "<a>" b`, `| regexp "(?P<a>b)" c`, `| unpack a`,
 			`| line_format "a" b`, `| label_format a="b" c=d`, `| drop a b`, `|= "a" and "b"`, `|= "a" or b`, `|= "a"b`,
 			`|= "a" logfmt | b="c"`, `| a="b" line_format "c"`, `|= "a" pattern "<b>"`, `|= "a" json | b="c"`,
+			`|= "a" AND`, `|= "a" AND | json`, `|= "a" AND OR b`,
 			`|= "a" [5m]`, `|= "a" > 1`, `| a="b" or c`, `| a=b c`, `|= "a" | top b c`, `|= "a" | sort b desc c`,
 		} {
 			_, err := Parse(source + rest)

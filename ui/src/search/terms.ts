@@ -37,7 +37,7 @@ function hasTermAfterFilter(bare: string): boolean {
   const code = bare.replace(/(#|\/\/).*|\/\*[\s\S]*?\*\//g, ' ');
   return [...code.matchAll(filter)].some((m) => {
     const end = m.index + m[0].trimEnd().length;
-    const rest = code.slice(end);
+    const rest = code.slice(end).replace(/^\s+AND(?=\s)/, '');
     return term.test(rest) && !stageWithoutBar.test(rest) && !detachedUnit.test(code.slice(end - 1));
   });
 }
