@@ -236,7 +236,7 @@ func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
 			return nil, p.fail(at, "invalid name "+clip(m[2]), "")
 		case request && logline.PartNamed(name) == logline.NoPart:
 			return nil, p.fail(at, "unknown HTTP request field "+clip(m[2]),
-				"expected status, method, path, route, duration, client, user_agent, referrer or bytes")
+				"expected status, method, path, route, duration, client, remote_user, user_agent, referrer or bytes")
 		}
 
 		extract := &Extract{Label: op.Name, Name: name, Request: request}

@@ -2,7 +2,17 @@
 // extracts its parts.
 import type { Entry } from '../../api';
 
-export const accessNames = ['status', 'method', 'path', 'duration', 'client', 'user_agent', 'referrer', 'bytes'];
+export const accessNames = [
+  'status',
+  'method',
+  'path',
+  'duration',
+  'client',
+  'remote_user',
+  'user_agent',
+  'referrer',
+  'bytes',
+];
 
 // accessFields returns the parts of a request that have no names in the line. The duration is in seconds.
 export function accessFields({ meta: { request } }: Entry): Map<string, string> {
