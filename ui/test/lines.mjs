@@ -21,6 +21,20 @@ test("the page tells a search from LogQL as the store does, and Grafana's gramma
   assert.equal(isSearch('{a="b"} | json | took > 1 s'), false, 'a unit after a blank is no term');
 });
 
+test('plain text loses only the codes of terminals', async () => {
+  const { plain } = await source('explore/lines/ansi.ts');
+  for (const text of [String.raw`{"cmd":"printf \\033[0m \\u001b[1m done"}`, '#033[a] done', '#033[main] done']) {
+    assert.equal(plain(text), text);
+  }
+  for (const [raw, want] of [
+    ['[#033[31mERROR#033[m] \\033[Kdone', '[ERROR] done'],
+    [String.raw`C:\\\u001b[0m\u001b[A`, String.raw`C:\\`],
+    ['\r10%\r50%\r\r\x1b[K100%\r\nnext\r', '10% 50% 100%\nnext'],
+  ]) {
+    assert.equal(plain(raw), want);
+  }
+});
+
 // loader answers as a store does that has a line at each of some times.
 const loader = (times) => async (span, limit) => {
   const found = times

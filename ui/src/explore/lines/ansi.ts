@@ -2,12 +2,14 @@
 // the direction of text are left out, too: with them a line could be read as another one.
 import { marks } from '../../text';
 
-// Codes also come escaped as text, by JSON or by syslog daemons.
-const escape = String.raw`(?:\x1b|\x9b|\\u001[bB]|\\x1[bB]|\\033|#033)`;
+// Codes also come escaped as text, by JSON or by syslog daemons. Such a text is no code if its backslash is escaped itself, or if a
+// word in brackets follows it, as in #033[main].
+const backslash = String.raw`\\(?=[ux0])(?<=(?:^|[^\\])(?:\\\\)*\\)`;
+const escape = String.raw`(?:\x1b|\x9b|${backslash}u001[bB]|(?:${backslash}(?:x1[bB]|033)|#033)(?=\[(?:[\d?;]|[mK](?!\w+\]))))`;
 const codes = new RegExp(String.raw`${escape}\[([0-9;:]*)m|\x9b([0-9;:]*)m|${escape}\[[0-9;:?<=>]*[ -/]*[@-~]|(?:\x1b\]|\x9d)[^\x07\x1b\x9c]*(?:\x07|\x1b\\|\x9c)?|\x1b[ -/]*[0-~]?|[\x00-\x08\x0b-\x1f${marks}]`, 'g');
 const any = new RegExp(String.raw`[\x00-\x08\x0b-\x1f${marks}]|\\u001b|\\x1b|\\033|#033`, 'i');
 
-export const plain = (text: string) => (any.test(text) ? text.replace(codes, '') : text);
+export const plain = (text: string) => (any.test(text) ? spans(text).text : text);
 
 // Span is a part of the plain text with its classes.
 export interface Span { from: number; to: number; style: string }
@@ -67,6 +69,8 @@ export function spans(raw: string): { text: string; styled: Span[]; gaps: number
   for (const m of raw.matchAll(codes)) {
     text += raw.slice(end, m.index);
     gaps.push(text.length);
+    // A carriage return within a line parts two texts, as in a progress bar.
+    if (m[0] === '\r' && /\S/.test(text.slice(-1)) && /\S/.test(raw.charAt(m.index + 1))) text += ' ';
     end = m.index + m[0].length;
     const sgr = m[1] ?? m[2];
     if (sgr === undefined) continue;

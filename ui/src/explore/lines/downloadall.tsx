@@ -27,7 +27,8 @@ export function useDownload() {
 
   const start = async (form: Form, shown: Shown, columns: string[], total: number) => {
     const { search, table, direction } = shown;
-    if (!shown.left && !shown.skipped && !table?.cut) return download(form, shown.answer.entries, columns);
+    const { entries, warnings } = shown.answer;
+    if (!shown.left && !shown.skipped && !table?.cut) return download(form, entries, columns, warnings.length > 0);
     current.current?.abort();
     const controller = new AbortController();
     current.current = controller;

@@ -44,7 +44,7 @@ export function Live({ live: { state, query, paused, pause, stop, on }, settings
         {state.forgotten > 0 && <span class="quiet">{plural(state.forgotten, 'older line')} discarded</span>}
         <span class="levels" role="group" aria-label="Levels">{all.map((l) => <button key={l} class={`lvl ${l}`} aria-pressed={!kept.length || kept.includes(l)} onClick={(e) => setKept(turned(kept.length ? kept : null, all, l, e.ctrlKey || e.metaKey))}>{l}</button>)}</span>
         <span class="grow" />
-        <Save what={plural(entries.length, 'line')} save={(form) => download(form, entries, settings.columns)} />
+        <Save what={plural(entries.length, 'line')} save={(form) => download(form, entries, settings.columns, state.gap + state.dropped + state.forgotten > 0)} />
         {on ? <button class="b quiet" onClick={pause}><Icon name={paused ? 'play' : 'pause'} />{paused ? 'Resume' : 'Pause'}<kbd class="wide">Space</kbd></button> : <button class="b quiet" onClick={stop}>Back to results</button>}
       </div>
       {state.reason && <Notice kind="bad">{state.reason}</Notice>}

@@ -64,7 +64,7 @@ export class Tail {
     const end = Date.now(), error = await queryRange({ query: this.query, start: end - 1, end, limit: 1 }, 'Source=ui').catch((e) => e);
     if (this.closed || !(error instanceof LokiError) || error.status !== 400) return;
     this.gap = 0;
-    this.end(error.message);
+    this.end(error.message.split('\n')[0]); // The other lines repeat the query.
   }
 
   private frame(f: any) {
