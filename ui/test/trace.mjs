@@ -54,6 +54,14 @@ test('a line is not moved out of its second, and a precise one not at all', () =
   assert.deepEqual(drawn(timed('a', 0, 36), timed('a', 1, 1), timed('b', 610, 30)), ['a 0+36', 'a 36+1', 'b 616+30']);
 });
 
+test('one line at a whole second stays in its place, unless its text shows a coarse clock', () => {
+  const others = [entry('api', 20, 'charged'), entry('api', 300, 'done')];
+  assert.deepEqual(drawn(entry('gw', 0, 'started'), ...others), ['gw 0+0', 'api 20+0', 'api 300+0']);
+  for (const line of ['22:13:20 started', 'ts=1700000000 started']) {
+    assert.ok(drawn(entry('gw', 0, line), ...others).includes('gw ≈280+0'), line);
+  }
+});
+
 test('a proxy is not blamed for a service that logs no duration', () => {
   const { parts } = partsOf([access('nginx', 0, '0.036'), entry('payments', 610, 'charged')]);
   assert.deepEqual([...longest(parts).untimed], ['payments']);

@@ -17,16 +17,22 @@ function durationField(e: Entry): Value | null {
   return valuesOf(e).find((v) => (field ? v.name === field : v.name === 'duration')) ?? null;
 }
 
+// wholeSecond matches a time of day or a Unix time without a fraction.
+const wholeSecond = /(\d:\d\d:\d\d|\b1\d{9})(?![.,]?\d)/;
+
 export function partsOf(entries: Entry[]): { parts: Part[]; span: number } {
   if (!entries.length) return { parts: [], span: 0 };
   const base = Math.min(...entries.map((e) => Number(e.ts.slice(0, -6))));
   const at = (e: Entry) => Number(e.ts.slice(0, -6)) - base + Number(e.ts.slice(-6)) / 1e6;
   // A precise clock may hit a whole second, too. Nanoseconds say nothing: they only keep the lines of one second in order.
   const precise = new Set(entries.filter((e) => Number(e.ts.slice(-9, -6)) || /\d:\d\d[.,]\d{3}/.test(e.line.slice(0, 200))).map(whoOf));
+  // One line at a whole second is no evidence of a coarse clock, unless its text has such a time or is an access log.
+  const all = entries.map(whoOf);
+  const isCoarse = (e: Entry) => !precise.has(whoOf(e)) && (all.indexOf(whoOf(e)) < all.lastIndexOf(whoOf(e)) || e.meta.request?.in === 'text' || wholeSecond.test(e.line));
   const durations = durationsOf(entries.map((e) => ({ who: whoOf(e), at: at(e), duration: meaningOf(e).duration })));
   const parts = entries.map((entry, i): Part => {
     const [took, by] = durations[i] >= 0 ? [durations[i], durationField(entry)] : [0, null];
-    return { entry, who: whoOf(entry), level: levelOf(entry), began: at(entry) - took, took, by, depth: 0, coarse: !precise.has(whoOf(entry)) };
+    return { entry, who: whoOf(entry), level: levelOf(entry), began: at(entry) - took, took, by, depth: 0, coarse: isCoarse(entry) };
   });
   fitCoarse(parts);
   parts.sort((a, b) => a.began - b.began || b.took - a.took);
