@@ -5,3 +5,4 @@ import './views/room.mjs';
 import './views/nearest.mjs';
 import './views/scope.mjs';
 import './views/alert.mjs';
+import './views/typed.mjs';

@@ -11,6 +11,7 @@ import { withoutRanking, withStats } from '../search/pipes';
 import { withWorseLevels } from '../search/refine';
 import { nameText } from '../search/write';
 import { niceStep, type Range, rangeText, resolveRange, untilNow } from '../time';
+import { address } from '../url';
 import { Trial } from './alerttrial';
 import { Findings, useAudit } from './audit';
 import { copy } from './copy';
@@ -242,6 +243,11 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                   </label>
                 )}
               </div>
+              {compares(when) && unit?.endsWith('seconds') && !!Number(threshold) && (
+                <Notice kind="odd">
+                  Without a unit, this threshold is {threshold} {unit}. You can add one, as in {threshold}ms.
+                </Notice>
+              )}
               <div class="when">
                 {window && <Duration label="Window" value={window} set={(v) => change(inWindow(v))} />}
                 <Choice
@@ -359,7 +365,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
           {status.saved && (
             <p role="status" class="done">
               {records || features?.alertmanager ? 'Saved.' : 'Saved, but nobody will be notified.'}{' '}
-              <a class="link" href="#/alerts">
+              <a class="link" href={address('alerts', {})} onClick={close}>
                 View alerts
               </a>
             </p>

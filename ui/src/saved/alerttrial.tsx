@@ -59,6 +59,13 @@ function Chart({ rule, series = [], found, start, end, step }: Props) {
     values.map(
       ([t, v], i) => `${i && (t - values[i - 1][0]) * 1e3 < 2 * step ? 'L' : 'M'}${x(t * 1e3)} ${y(Number(v))}h0`,
     );
+  // Over days a whole incident is narrower than a pixel, so the values of such short runs get larger dots.
+  const dots = (s: Series) =>
+    path(s)
+      .join('')
+      .match(/M[^M]+/g)
+      ?.filter((run) => run.split('L').length * step < (end - start) / 200)
+      .join('');
   return (
     <figure class="trial">
       <div class="values">
@@ -74,6 +81,11 @@ function Chart({ rule, series = [], found, start, end, step }: Props) {
         <path class="grid" d="M0 0H1000M0 50H1000" />
         {few.map((s, i) => (
           <path key={i} style={{ stroke: colour(i) }} d={path(s).join('')} />
+        ))}
+        {few.map((s, i) => (
+          <g key={i} style={{ stroke: colour(i) }}>
+            <path class="dots" d={dots(s)} />
+          </g>
         ))}
         {hasThreshold && <path class="above" d={`M0 ${y(limit)}H1000`} />}
       </svg>

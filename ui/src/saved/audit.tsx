@@ -48,7 +48,10 @@ interface Props {
 
 // Findings has the audit of a rule that is being written, and the notes of its search.
 export function Findings({ found, search, warnings = [], errors, start, end }: Props) {
-  const advice = useLoad(async (signal) => search && translate(search.text, start, end, signal, true), [search?.text, start]);
+  const advice = useLoad(
+    async (signal) => search && translate(search.text, start, end, signal, true),
+    [search?.text, start],
+  );
   const notes = (!advice.loading && advice.data?.notes) || [];
   const audited = found?.warnings ?? [];
   const others = [...(search?.notes ?? []), ...notes].filter((note) => !audited.some((w) => w.includes(note)));

@@ -1,6 +1,6 @@
 // The labels and fields by which a rule tells its alerts apart.
-import { detectedFields, labelNames } from '../api';
-import { isGroup, isMeasure } from '../explore/fields/catalogue';
+import { detectedFields } from '../api';
+import { isGroup, isMeasure, loadLabels } from '../explore/fields/catalogue';
 import { knownFields } from '../explore/fields/fieldpick';
 import { useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
@@ -10,8 +10,8 @@ import { selectorOf } from '../logql';
 export function useLabels(log: string, start: number, end: number) {
   const selector = selectorOf(log);
   const { data = [], error } = useLoad(
-    async (signal) => (selector ? labelNames(start, end, selector, signal) : []),
-    [selector, start],
+    async (signal) => (selector ? loadLabels(log, start, end, signal) : []),
+    [log, start],
   );
   const { data: fields = [], error: ofFields } = useLoad(async () => {
     const known = await knownFields(log);
@@ -21,7 +21,7 @@ export function useLabels(log: string, start: number, end: number) {
         .map((field) => field.title);
     return selector ? (await detectedFields(log, start, end, true)).map((field) => field.label) : [];
   }, [log, start]);
-  const labels = data.filter((name) => !name.startsWith('__'));
+  const labels = data.map(({ name }) => name).filter((name) => !name.startsWith('__'));
   return { labels, fields, error: error ?? ofFields };
 }
 
