@@ -1,7 +1,7 @@
 import type { ComponentType } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useFiring } from './alerts/firing';
-import { json, noTenant } from './api';
+import { json, noTenant, tenant } from './api';
 import { Help, helpWanted } from './explore/editor/openhelp';
 import { useKeys } from './explore/keys';
 import { HomePage } from './home/home';
@@ -73,12 +73,13 @@ export function App() {
   useKeys({ '?': () => setHelps(!helps), Escape: () => { if (!helps) return false; setHelps(false); } });
   useEffect(() => { const on = () => setHelps((now) => !now); addEventListener(helpWanted, on); return () => removeEventListener(helpWanted, on); }, []);
   // The rail leads back to the last scope of the first page, and from there to the lines of that scope. The time range stays.
-  const scope = useRef(''), range = useRef({ from: '', to: '' });
+  const scopeKey = `logstore.scope ${tenant.get()}`, range = useRef({ from: '', to: '' });
   if (page === 'services' || param('from')) range.current = { from: param('from'), to: param('to') };
-  if (page === 'services') scope.current = scopeSelector();
+  if (page === 'services') sessionStorage.setItem(scopeKey, scopeSelector());
+  const scope = sessionStorage.getItem(scopeKey) ?? '';
   const linkTo = (id: string) => {
-    if (id === 'services') return address(id, { scope: scope.current, ...range.current });
-    return scope.current && id === 'explore' && page === 'services' ? address(id, { q: `${scope.current} *`, ...range.current }) : `#/${id}`;
+    if (id === 'services') return address(id, { scope, ...range.current });
+    return scope && id === 'explore' && page === 'services' ? address(id, { q: `${scope} *`, ...range.current }) : address(id, {});
   };
   const [, , Current] = pages[page], { alerts: firing, doubt } = useFiring();
   const dot = firing.length ? alerts(firing.length) : doubt && doubt !== noTenant && `Alerts may be firing. ${doubt}`;
@@ -86,7 +87,7 @@ export function App() {
     <>
       <SessionNotice />
       <nav class="rail" aria-label="Pages">
-        <a class="home" href="#/" aria-label="logstore" title={version && `logstore ${version}`}><Mark /></a>
+        <a class="home" href={address('', {})} aria-label="logstore" title={version && `logstore ${version}`}><Mark /></a>
         {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={linkTo(id)} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'alerts' && dot && <span class={firing.length ? 'dot' : 'dot unsure'} role="img" aria-label={dot} title={dot} />}</a>)}
         <span class="grow" />
         <UserButton open={wanted} toggle={() => setWanted(!wanted)} />

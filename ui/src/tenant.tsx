@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { json, tenant, tenantWanted } from './api';
+import { json, request, tenant, tenantWanted } from './api';
 import { useFeatures } from './features';
 import { Icon } from './icons/icon';
 import { parts } from './operate/parts';
@@ -21,10 +21,11 @@ export function useTenantWanted() {
   return { wanted, set };
 }
 
-export function chooseTenant(ids: string) {
+// chooseTenant drops the scope, which names the labels of the former tenant. A link that had no tenant keeps its scope.
+export function chooseTenant(ids: string, former = tenant.get()) {
   tenant.set(ids.split('|').map((id) => id.trim()).filter((id) => id).join('|'));
   const { page, params } = place();
-  history.replaceState(null, '', address(page, { ...Object.fromEntries(params), tenant: tenant.get() }));
+  history.replaceState(null, '', address(page, { ...Object.fromEntries(params), ...(former && former !== tenant.get() && { scope: '' }), tenant: tenant.get() }));
   location.reload();
 }
 
@@ -42,7 +43,15 @@ export function TenantForm({ close }: { close: () => void }) {
   // The store ignores what follows a colon.
   const isValid = /^[\w!.*'() |-]*$/.test(ids.replace(/:[ -{]*/g, ''));
   const [known, setKnown] = useState<string[]>([]);
-  useEffect(() => { json<{ tenants: { tenant: string }[] }>('/logstore/api/v1/tenants').then((a) => setKnown(a.tenants.map((t) => t.tenant)), () => undefined); }, []);
+  const [hasNoUsers, setHasNoUsers] = useState(false), choose = (ids: string) => chooseTenant(ids, features?.tenant);
+  useEffect(() => {
+    const load = async () => {
+      setKnown((await json<{ tenants: { tenant: string }[] }>('/logstore/api/v1/tenants')).tenants.map((t) => t.tenant));
+      // The store names the user only in a request with a tenant.
+      if (!tenant.get()) setHasNoUsers(!(await (await request('/logstore/api/v1/features', {}, { headers: { 'X-Scope-OrgID': '*' } })).json()).user);
+    };
+    load().catch(() => undefined);
+  }, []);
   const user = <>{features?.user && <p>Signed in as <b>{features.user}</b>{features.proxy && ' through your organization’s sign-in'}.</p>}<Restricted>You see only the streams that your label policy allows. Rules, alerts and team queries are not available. Ask your administrator for more access.</Restricted></>;
   // A user of a sign-in proxy has nothing to type, unless all tenants are allowed.
   const own = features?.tenants?.includes('*') ? undefined : features?.tenants;
@@ -51,17 +60,17 @@ export function TenantForm({ close }: { close: () => void }) {
       <div class="tenantform">
         <h1>Your access</h1>
         {user}
-        {own && <p class="known">Your tenants: {own.map((id) => <button type="button" class="b" key={id} aria-pressed={id === features?.tenant} onClick={() => chooseTenant(id)}>{id}</button>)}</p>}
+        {own && <p class="known">Your tenants: {own.map((id) => <button type="button" class="b" key={id} aria-pressed={id === features?.tenant} onClick={() => choose(id)}>{id}</button>)}</p>}
         <button type="button" class="b" onClick={close}>Close</button>
       </div>
     );
   }
   return (
-    <form class="tenantform" aria-label="Tenant" onSubmit={(e) => { e.preventDefault(); chooseTenant(ids); }}>
+    <form class="tenantform" aria-label="Tenant" onSubmit={(e) => { e.preventDefault(); choose(ids); }}>
       <h1>Select a tenant</h1>
       {user}
       <p>Each tenant, such as a team or a customer, has its own logs. Clients name the tenant in the <code>X-Scope-OrgID</code> header.</p>
-      {!features && !tenant.get() && <p>The store asks for a tenant because <code>auth_enabled</code> is true, which is the default with a configuration file. If you do not need tenants, set <code>auth_enabled: false</code> there. Logs that were stored without a tenant are in the tenant <code>fake</code>.</p>}
+      {hasNoUsers && <p>The store asks for a tenant because <code>auth_enabled</code> is true, which is the default with a configuration file. If you do not need tenants, set <code>auth_enabled: false</code> there. Logs that were stored without a tenant are in the tenant <code>fake</code>.</p>}
       <p>
         <label for="tenant">Tenant</label>{' '}
         <input id="tenant" ref={(el) => { if (el && !el.dataset.seen) { el.dataset.seen = '1'; el.focus(); } }} value={ids} autocomplete="off" spellcheck={false} aria-describedby="several" onInput={(e) => setIds(e.currentTarget.value)} />{' '}
@@ -69,7 +78,7 @@ export function TenantForm({ close }: { close: () => void }) {
         {(features || tenant.get()) && <button type="button" class="b" onClick={close}>Cancel</button>}
       </p>
       {!isValid && <Notice kind="bad">A tenant’s name can have only the letters a to z and A to Z, digits, and <code>! - _ . * ' ( )</code></Notice>}
-      {known.length > 0 && <p class="known">Known tenants: {known.slice(0, 50).map((id) => <button type="button" class="b" key={id} onClick={() => chooseTenant(id)}>{id}</button>)}</p>}
+      {known.length > 0 && <p class="known">Known tenants: {known.slice(0, 50).map((id) => <button type="button" class="b" key={id} onClick={() => choose(id)}>{id}</button>)}</p>}
       <p class="quiet" id="several">To query several tenants, enter <code>{known.length > 1 ? known.slice(0, 2).join('|') : 'a|b'}</code>. This requires <code>querier.multi_tenant_queries_enabled</code>.</p>
     </form>
   );

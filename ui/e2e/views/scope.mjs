@@ -54,6 +54,7 @@ test('links, searches and the way back keep the scope', async () => {
   await click(page.getByRole('button', { name: /^What else changed/ }));
   await page.waitForURL(/changed=/);
   assert.match(param('q'), /namespace="prod"/);
+  await page.reload();
   await click(page.locator('.rail').getByRole('link', { name: 'Services' }));
   await button('Remove namespace="prod"').waitFor();
 });
