@@ -85,7 +85,7 @@ export const longestRange = (message = '') => /^\d+[a-z]/.exec(message.split(too
 async function errorOf(res: Response): Promise<LokiError> {
   if (res.type === 'opaqueredirect') return new LokiError(401, 'You are not signed in.');
   if (res.headers.get('Content-Type')?.startsWith('text/html')) return new LokiError(res.status, `A proxy in front of the store answered with status ${res.status}.`);
-  const text = (await res.text()).trim();
+  const text = (await res.text().catch(unreachable)).trim();
   let message = text || res.statusText;
   try { message = JSON.parse(text).message ?? message; } catch { /* plain text, as most errors are */ }
   return new LokiError(res.status, plainly(message));
@@ -94,13 +94,14 @@ async function errorOf(res: Response): Promise<LokiError> {
 // A proxy such as nginx refuses an address of 8 kB, so a longer question goes into the body.
 const longestAddress = 6000;
 
+// unreachable words the failure of a connection, before or within an answer. Each browser has its own text for that TypeError.
+export const unreachable = (e: unknown): never => { throw e instanceof TypeError ? new Error('Cannot reach the store.') : e; };
+
 export async function request(path: string, params: Params = {}, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers);
   if (tenant.get()) headers.set('X-Scope-OrgID', tenant.get());
   const address = url(path, params), form = !init.method && address.length > longestAddress && { method: 'POST', body: new URLSearchParams(address.split('?')[1]) };
-  const res = await fetch(form ? url(path) : address, { ...init, ...form, headers, redirect: 'manual' }).catch((e) => {
-    throw init.signal?.aborted ? e : new Error('Cannot reach the store.');
-  });
+  const res = await fetch(form ? url(path) : address, { ...init, ...form, headers, redirect: 'manual' }).catch(unreachable);
   if (!res.ok) {
     const error = await errorOf(res);
     if (error.refused) dispatchEvent(new Event(error.message === noTenant ? tenantWanted : accessInDoubt));
@@ -115,7 +116,7 @@ const warned = new WeakMap<AbortSignal, string[]>();
 export const warningsOf = (signal: AbortSignal) => warned.get(signal) ?? [];
 
 async function bodyOf(res: Response, signal?: AbortSignal) {
-  const body = await res.json();
+  const body = await res.json().catch(unreachable);
   if (signal && body?.warnings) warned.set(signal, [...new Set([...warningsOf(signal), ...body.warnings])]);
   return body;
 }
@@ -197,7 +198,7 @@ export interface Table { columns: Column[]; rows: Cell[][]; groups: number; inte
 // searchTable runs a search with its pipes.
 export async function searchTable(params: Params, { start, end }: Times, signal?: AbortSignal, tags = 'Source=ui'): Promise<Table> {
   const res = await request('/logstore/api/v1/search/table', { ...params, start: ns(start), end: ns(end), tz: zoneOffsets(start, end), lookups: 'false' }, { signal, headers: lineHeaders(tags) });
-  const { lines = [], ...found } = await res.json();
+  const { lines = [], ...found } = await res.json().catch(unreachable);
   const entries = (lines as Parameters<typeof flatten>[0]).flatMap((line) => flatten([line], true));
   return { columns: [], rows: [], groups: 0, warnings: [], ...found, entries: entries.map((entry, i) => ({ ...entry, id: `${entry.ts}#${i}` })) };
 }

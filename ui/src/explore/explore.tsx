@@ -2,6 +2,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { longestRange, type Entry } from '../api';
 import { closeChanged, comparedBy, openChanged } from '../changed/open';
 import { useFeatures } from '../features';
+import { inAddress } from '../instants';
 import { later } from '../later';
 import { lineHash, lineParams, linkedLine, linkTo } from '../links';
 import { addMatcher, addStage, logPart } from '../logql';
@@ -78,7 +79,7 @@ export function Explore({ place }: { place: Place }) {
   const [open, setOpen] = useOpenLine(place.visit, asked, shown);
   const around = useContextLines(asked.around, asked.at, asked.of), context = asked.around !== '';
   const [copied, setCopied] = useState('');
-  const lastPipes = useRef({ lines: '', table: 'stats count()' });
+  const lastPipes = useRef({});
   const times = comparedBy(place), compared = times && shown?.search?.text === times.query ? { ...times, query: shown.asked } : times;
 
   // Another place ends what came in live, also if it is the same query. These names of old addresses open what they showed.
@@ -164,7 +165,10 @@ export function Explore({ place }: { place: Place }) {
       if (innerWidth <= 760) setOpen(null);
     },
     link: (entry) => {
-      const link = linkTo(lineParams(context ? around.data?.exact ?? asked.around : search?.pipes ? withPipes(search.terms) : search?.text ?? shownQuery, entry, settings.columns), features?.tenant);
+      const params = lineParams(context ? around.data?.exact ?? asked.around : search?.pipes ? withPipes(search.terms) : search?.text ?? shownQuery, entry, settings.columns);
+      // In another range a subsearch would find other values.
+      const times = !context && shown && hasSubsearch(shownQuery) && { from: inAddress(shown.start), to: inAddress(shown.end) };
+      const link = linkTo({ ...params, ...times }, features?.tenant);
       copy(link).then((done) => say(done ? 'Link copied' : link));
     },
     trace: (entry, ids) => {

@@ -1,5 +1,5 @@
-import { useEffect, useMemo } from 'preact/hooks';
-import { longestRange } from '../api';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { json, longestRange, ns } from '../api';
 import { HowToSend } from '../home/empty';
 import { Nearest } from '../nearest';
 import { labelTerm } from '../search/write';
@@ -12,9 +12,18 @@ import { largest } from './services';
 // Welcome is what the page shows before there is a query.
 export function Welcome({ range, run, move, fail }: { range: Range; move: (range: Range) => void; run: (q: string) => void; fail: (message: string) => void }) {
   const past = loadHistory().slice(0, 6);
-  const times = useMemo(() => resolveRange(range), [range.from, range.to]);
+  const [newest, setNewest] = useState('');
+  const times = useMemo(() => resolveRange(range), [range.from, range.to, newest]);
   const found = useLoad((s) => largest(times.start, times.end, s), [times]);
   useEffect(() => { if (longestRange(found.error)) fail(found.error!); }, [found.error]);
+  // The user may be following the advice to send logs, whose lines can be of any age.
+  const awaitsLines = found.data?.length === 0 && range.to === 'now';
+  useEffect(() => {
+    if (!awaitsLines) return;
+    const look = (now = ns(Date.now())) => json<{ before: { line?: string } }>('/logstore/api/v1/nearest', { start: now, end: now }, undefined, 'Source=ui').then(({ before }) => setNewest(before.line ?? ''), () => undefined);
+    const timer = setInterval(() => document.hidden || look(), 3000);
+    return () => clearInterval(timer);
+  }, [awaitsLines]);
   return (
     <div class="empty welcome">
       <h2>What are you looking for?</h2>
