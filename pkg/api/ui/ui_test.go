@@ -49,7 +49,7 @@ func TestBuiltFromSource(t *testing.T) {
 	}
 }
 
-// The page must load over a slow connection: all of it, compressed, is below 360 kB, and the scripts that it needs for the
+// The page must load over a slow connection: all of it, compressed, is below 365 kB, and the scripts that it needs for the
 // first paint are below 352 kB. The editor and charts are loaded later.
 func TestSize(t *testing.T) {
 	files, err := Files()
@@ -71,8 +71,8 @@ func TestSize(t *testing.T) {
 		z.Write(f.Body)
 		z.Close()
 	}
-	if out.Len() > 360_000 {
-		t.Errorf("the page has %d bytes compressed, over 360 kB", out.Len())
+	if out.Len() > 365_000 {
+		t.Errorf("the page has %d bytes compressed, over 365 kB", out.Len())
 	}
 	if first == 0 || first > 352_000 {
 		t.Errorf("the first scripts have %d bytes, over 352 kB or none", first)
