@@ -28,14 +28,17 @@ test('a text that has not been run is saved, and made an alert', async () => {
 
 test('the form says that an alert was already firing, and tries the same rule on another range', async () => {
   const from = noon - 9 * 86400e3;
+  // There are three lines a minute until the middle of the range, and then one.
+  const times = Array.from({ length: 360 }, (_, i) => from - 3600e3 + i * 20e3).filter((_, i) => i < 270 || !(i % 3));
   await push(
     { service_name: 'stuck' },
-    Array.from({ length: 120 }, (_, i) => [nano(from - 3600e3 + i * 60e3), 'jammed']),
+    times.map((time) => [nano(time), 'jammed']),
   );
   await open(page, find('service:stuck', { from, to: from + 3600e3 }));
   await click(button('Alert'));
   await form.getByText(/from 2021-04-27 12:00 or earlier.*already held/).waitFor();
   const threshold = await form.getByLabel(/^Threshold/).inputValue();
+  assert.notEqual(threshold, '0', 'a week without lines would propose this one');
   await form.getByLabel('Preview range').selectOption('Last 7 days');
   await form.getByText('It would not have fired in the last week.').waitFor();
   assert.equal(await form.getByLabel(/^Threshold/).inputValue(), threshold);
