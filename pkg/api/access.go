@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -77,31 +76,9 @@ func refuseHead(h http.Handler) http.Handler {
 
 // tenantRoute registers a path that needs a tenant: without one the status is 401.
 func (a *API) tenantRoute(path string, scope auth.Scope, h handlerFunc, methods ...string) {
-	if strings.Contains(path, "/delete") && (scope == auth.Manage || path == pathDeletePreview) {
-		h = a.guardDeleteRequest(h)
-	}
 	for _, m := range methods {
 		changes := scope == auth.Write || scope == auth.Manage
 		a.handle(Route{Method: m, Path: path, Scope: scope, Tenant: true, Changes: changes}, a.withErrors(h))
-	}
-}
-
-// guardDeleteRequest wraps the handlers that preview, create and cancel a delete request. It refuses a new request for
-// all tenants, and logs who has made a change.
-func (a *API) guardDeleteRequest(h handlerFunc) handlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) error {
-		if r.Method != http.MethodDelete {
-			if err := a.checkNotAllTenants(r.Context()); err != nil {
-				return err
-			}
-		}
-		if err := h(w, r); err != nil || r.Method == http.MethodGet || auth.From(r.Context()) == nil {
-			return err
-		}
-		id, _ := tenant.ID(r.Context()) // The handler has checked it.
-		a.deps.Logger.Info("delete requests changed by a user", auth.LogAttr(r.Context()), "tenant", id,
-			"method", r.Method, "request", cmp.Or(w.Header().Get(requestIDHeader), r.URL.Query().Get("request_id")))
-		return nil
 	}
 }
 

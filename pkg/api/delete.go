@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,13 +32,32 @@ func (a *API) deleteRoutes() {
 		return
 	}
 	const path = "/loki/api/v1/delete"
-	a.tenantRoute(path, auth.Manage, forTenant(a.makeDelete), http.MethodPost, http.MethodPut)
+	create, preview := a.guardDeleteRequest(a.makeDelete), a.guardDeleteRequest(a.previewDelete)
+	a.tenantRoute(path, auth.Manage, create, http.MethodPost, http.MethodPut)
 	a.tenantRoute(path, auth.Read, forTenant(a.listDeletes), http.MethodGet)
-	a.tenantRoute(path, auth.Manage, forTenant(a.cancelDelete), http.MethodDelete)
-	a.tenantRoute(pathDeletePreview, auth.Read, a.withDeadlines(forTenant(a.previewDelete)), http.MethodGet)
+	a.tenantRoute(path, auth.Manage, a.guardDeleteRequest(a.cancelDelete), http.MethodDelete)
+	a.tenantRoute(pathDeletePreview, auth.Read, a.withDeadlines(preview), http.MethodGet)
 	a.tenantRoute("/loki/api/v1/cache/generation_numbers", auth.Read, forTenant(a.generationNumbers), http.MethodGet)
 	a.route("/compactor/ui/api/v1/deletes", auth.Admin, a.listAllDeletes, http.MethodGet)
-	a.tenantRoute("/compactor/ui/api/v1/deletes", auth.Manage, forTenant(a.makeDelete), http.MethodPost)
+	a.tenantRoute("/compactor/ui/api/v1/deletes", auth.Manage, create, http.MethodPost)
+}
+
+// guardDeleteRequest wraps the handlers that preview, create and cancel a delete request. It refuses a new request for
+// all tenants, and logs who has made a change.
+func (a *API) guardDeleteRequest(h func(http.ResponseWriter, *http.Request, string) error) handlerFunc {
+	return forTenant(func(w http.ResponseWriter, r *http.Request, id string) error {
+		if r.Method != http.MethodDelete {
+			if err := a.checkNotAllTenants(r.Context()); err != nil {
+				return err
+			}
+		}
+		if err := h(w, r, id); err != nil || r.Method == http.MethodGet || auth.From(r.Context()) == nil {
+			return err
+		}
+		a.deps.Logger.Info("delete requests changed by a user", auth.LogAttr(r.Context()), "tenant", id,
+			"method", r.Method, "request", cmp.Or(w.Header().Get(requestIDHeader), r.URL.Query().Get("request_id")))
+		return nil
+	})
 }
 
 // deleteError maps the errors of delete requests to status codes.
