@@ -125,6 +125,9 @@ func (a *API) withTenant(route Route, h http.Handler) http.Handler {
 			writeError(w, r, &statusError{status: http.StatusUnauthorized, text: err.Error() + "\n", cause: err})
 			return
 		case err != nil:
+			if user := auth.From(r.Context()); user != nil && errors.Is(err, tenant.ErrNoOrgID) {
+				w.Header().Set("X-Allowed-Tenants", strings.Join(user.Tenants, "|")) // The web page offers them.
+			}
 			a.refuse(w, r, err)
 			return
 		}

@@ -63,6 +63,20 @@ test('a link to a tenant of others has a way out', async () => {
   await line('red');
 });
 
+test('a user of two tenants and no default is offered both', async () => {
+  const own = await newPage();
+  await own.setExtraHTTPHeaders({ Authorization: 'Bearer reader' });
+  await own.goto(`${store}/ui/#/${find('{app="lamp"}')}`);
+  const form = own.getByRole('form', { name: 'Tenant' });
+  await form.getByRole('button', { name: 'red' }).waitFor();
+  assert.equal(await form.getByText('auth_enabled: false').count(), 0);
+  await shot(own, 'two-tenants');
+  await click(form.getByRole('button', { name: 'blue' }));
+  await own.locator('.row', { hasText: 'a blue light' }).waitFor();
+  assert.match(await own.getByRole('link', { name: 'Usage' }).getAttribute('href'), /tenant=blue/);
+  await own.context().close();
+});
+
 async function expire(status, headers, text) {
   expired = [status, headers];
   await click(button(/^Run/));

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { json, request, tenant, tenantWanted } from './api';
+import { json, tenant, tenantWanted, url } from './api';
 import { useFeatures } from './features';
 import { Icon } from './icons/icon';
 import { parts } from './operate/parts';
@@ -46,9 +46,11 @@ export function TenantForm({ close }: { close: () => void }) {
   const [hasNoUsers, setHasNoUsers] = useState(false), choose = (ids: string) => chooseTenant(ids, features?.tenant);
   useEffect(() => {
     const load = async () => {
+      // A user who has to name a tenant is told the choices.
+      const bare = await fetch(url('/logstore/api/v1/features'), { redirect: 'manual' }), allowed = bare.headers.get('X-Allowed-Tenants')?.split('|');
+      if (allowed && !allowed.includes('*')) return setKnown(allowed);
       setKnown((await json<{ tenants: { tenant: string }[] }>('/logstore/api/v1/tenants')).tenants.map((t) => t.tenant));
-      // The store names the user only in a request with a tenant.
-      if (!tenant.get()) setHasNoUsers(!(await (await request('/logstore/api/v1/features', {}, { headers: { 'X-Scope-OrgID': '*' } })).json()).user);
+      setHasNoUsers(!bare.ok && !allowed && !tenant.get());
     };
     load().catch(() => undefined);
   }, []);
