@@ -102,7 +102,8 @@ test('a rule shows its search and its threshold, and links to a silence', async 
   assert.equal(await rules.locator('.watched').textContent(), 'OutOfMemoryErrorabove 0 lines in 5m, by service_name');
 
   const link = await rules.getByRole('link', { name: 'Silence OutOfMemoryError' }).getAttribute('href');
-  assert.equal(decodeURIComponent(link), `${alertmanager}/#/silences/new?filter={alertname="OutOfMemoryError"}`);
+  const filter = '{alertname="OutOfMemoryError",__tenant_id__="shop"}';
+  assert.equal(decodeURIComponent(link), `${alertmanager}/#/silences/new?filter=${filter}`);
 
   await button('Edit OutOfMemoryError').click();
   await form.getByText(/^It would have fired/).waitFor();
