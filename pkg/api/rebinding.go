@@ -43,11 +43,13 @@ func (a *API) serveRoute(w http.ResponseWriter, r *http.Request) {
 }
 
 // isFromSecurePage reports whether a page came by HTTPS, so that its name was not rebound. Over plain HTTP, browsers
-// send no Sec-Fetch-Site to a foreign name. Some send none for any websocket, but no secure page can open a plain one.
+// send no Sec-Fetch-Site to a foreign name. Websockets and MCP clients may lack it, too. Their Origin suffices, because
+// a secure page can send nothing but a form over plain HTTP.
 func isFromSecurePage(r *http.Request) bool {
 	origin := r.Header.Get("Origin")
+	isNoForm := isUpgrade(r) || strings.HasPrefix(r.Header.Get("Content-Type"), "application/json")
 	return r.Header.Get("Sec-Fetch-Site") != "" && !strings.HasPrefix(origin, "http://") ||
-		isUpgrade(r) && strings.HasPrefix(origin, "https://")
+		isNoForm && strings.HasPrefix(origin, "https://")
 }
 
 // mayBeBrowser also recognises a page that calls its own origin, for which some browsers let it choose User-Agent. It

@@ -56,6 +56,8 @@ func TestSecurePagesMayHaveAnyName(t *testing.T) {
 	f(http.StatusOK, "Sec-Fetch-Site", "none")
 	f(http.StatusOK, "Sec-Fetch-Site", "same-origin", "Origin", "https://logs.test")
 	f(http.StatusOK, "Upgrade", "websocket", "Origin", "https://logs.test")
+	f(http.StatusOK, "Content-Type", "application/json", "Origin", "https://logs.test")
+	f(http.StatusForbidden, "Content-Type", "application/json", "Origin", "http://logs.test")
 	f(http.StatusForbidden, "Sec-Fetch-Site", "same-origin", "Origin", "http://logs.test")
 	f(http.StatusForbidden, "Upgrade", "websocket", "Origin", "http://logs.test")
 	f(http.StatusForbidden, "Origin", "https://logs.test") // A secure page may submit a form over plain HTTP.
