@@ -7,6 +7,7 @@ import (
 
 	"logstore/internal/unicode15"
 	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -19,6 +20,9 @@ const processedSearchPrefix = `{logstore="search", logstore!="search"}` + "\n# l
 // refuseAdditions refuses a client's query with the LogQL of a search, or with [*] in a JSON path. A query is a promise
 // that Loki can apply the request, too.
 func refuseAdditions(q *syntax.LogQuery) error {
+	if syntax.RefuseFound(q) != nil { // As a search, it would be refused, too.
+		return refuse("invalid query: %s", searchexpr.NeedsRange)
+	}
 	for _, stage := range q.Stages {
 		if p, ok := stage.(*syntax.JSONParser); ok && slices.ContainsFunc(p.Extractions, pipeline.MakesList) {
 			return refuse("invalid query: Loki cannot read [*] in %s, so a delete request cannot use it. Specify an "+
