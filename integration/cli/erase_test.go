@@ -172,3 +172,22 @@ func TestDeletionBySearchExplainsItself(t *testing.T) {
 	}
 	require.JSONEq(t, "[]", harness.Request(t, p, http.MethodGet, "/loki/api/v1/delete", "", http.StatusOK))
 }
+
+func TestContextOfAStreamWithOnlyTheLabelRetention(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	config := harness.WriteConfig(t, dir, "auth_enabled: false\nlimits_config: {discover_service_name: []}\n")
+	p := harness.NewProcess(t, dir, "-config.file="+config)
+	p.Start()
+	var streams []wire.PushStream
+	begin := time.Now().Add(-time.Minute).UnixNano()
+	for i, value := range []string{"a", "b", "a"} {
+		entry := wire.PushEntry{Timestamp: begin + int64(i), Line: fmt.Append(nil, "step", i)}
+		stream := wire.PushStream{Labels: `{retention="` + value + `"}`, Entries: []wire.PushEntry{entry}}
+		streams = append(streams, stream)
+	}
+	require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, streams))
+	sh := newShell(t, "LOKI_ADDR="+p.URL, "HOME="+dir)
+	found := sh.ok("query", "-o=raw", "-C=2", `{retention="a"} |= "step2"`)
+	require.ElementsMatch(t, []string{"step0", "step2"}, harness.LinesOf(found))
+}

@@ -55,8 +55,11 @@ func (c *call) withContext(ctx context.Context, match entry, n int) (excerpt, er
 // further labels.
 func (c *call) streamOf(ctx context.Context, e entry) (*syntax.LogQuery, error) {
 	stream := &syntax.LogQuery{}
+	// A selector needs a label.
+	hasOnlyRetention := e.Origin.Stream.Len() == 1 && e.Origin.Stream.Has(ingestrules.RetentionLabel)
 	require := func(name string) {
-		if !strings.HasSuffix(name, "_shard__") && name != ingestrules.RetentionLabel {
+		isRetention := name == ingestrules.RetentionLabel && !hasOnlyRetention
+		if !strings.HasSuffix(name, "_shard__") && !isRetention {
 			m := labels.MustNewMatcher(labels.MatchEqual, name, e.Origin.Stream.Get(name))
 			stream.Matchers = append(stream.Matchers, m)
 		}

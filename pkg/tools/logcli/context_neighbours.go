@@ -80,8 +80,12 @@ func (n *neighbours) hidesStream(stage syntax.Stage) bool {
 
 // streamOf returns the labels of an entry's stream.
 func (n *neighbours) streamOf(e client.Entry) map[string]string {
-	stream := maps.Clone(e.Labels)
+	stream := map[string]string{}
+	maps.Copy(stream, e.Labels)
 	maps.DeleteFunc(stream, func(name, _ string) bool { return !slices.Contains(n.names, name) })
+	if len(stream) == 0 { // A selector needs a label, so the one that is otherwise ignored serves.
+		stream[ingestrules.RetentionLabel] = e.Labels[ingestrules.RetentionLabel]
+	}
 	return stream
 }
 
@@ -90,6 +94,9 @@ func (n *neighbours) selector(stream map[string]string) string {
 	matchers := make([]string, len(n.names))
 	for i, name := range n.names {
 		matchers[i] = name + "=" + strconv.Quote(stream[name])
+	}
+	if value, isOnlyLabel := stream[ingestrules.RetentionLabel]; isOnlyLabel {
+		matchers = append(matchers, ingestrules.RetentionLabel+"="+strconv.Quote(value))
 	}
 	return "{" + strings.Join(matchers, ", ") + "}"
 }
