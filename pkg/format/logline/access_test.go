@@ -61,13 +61,14 @@ func TestParseAccess(t *testing.T) {
 func TestRemoteUser(t *testing.T) {
 	const date = " [14/Mar/2025:08:15:01 +0000] "
 	for line, want := range map[string]string{
-		`192.0.2.7 - ann` + date + `"GET /a HTTP/1.1" 200 5 "-" "curl"`: "ann",
-		`shop:80 192.0.2.7 - ann@example.com` + date + `"-" 408 0`:      "ann@example.com",
-		`192.0.2.7 - -` + date + `"GET /a HTTP/1.1" 200 5`:              "",
-		`192.0.2.7 - ""` + date + `"GET /a HTTP/1.1" 401 5`:             "",
-		`192.0.2.7 shop INFO [main] GET /a 200`:                         "",
-		`192.0.2.7 - INFO [main] GET /a 200`:                            "",
-		`INFO 192.0.2.7 ann "GET /a HTTP/1.1" 200 5`:                    "",
+		`192.0.2.7 - ann` + date + `"GET /a HTTP/1.1" 200 5 "-" "curl"`:     "ann",
+		`shop:80 192.0.2.7 - ann@example.com` + date + `"-" 408 0`:          "ann@example.com",
+		`192.0.2.7 - -` + date + `"GET /a HTTP/1.1" 200 5`:                  "",
+		`192.0.2.7 - ""` + date + `"GET /a HTTP/1.1" 401 5`:                 "",
+		`192.0.2.7 - svc` + date + `"GET / HTTP/1.1" 200 5 remote_user=eve`: "",
+		`192.0.2.7 shop INFO [main] GET /a 200`:                             "",
+		`192.0.2.7 - INFO [main] GET /a 200`:                                "",
+		`INFO 192.0.2.7 ann "GET /a HTTP/1.1" 200 5`:                        "",
 	} {
 		request, ok := new(Reader).Request([]byte(line), RemoteUser)
 		assert.True(t, ok, line)
