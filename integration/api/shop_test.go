@@ -7,8 +7,8 @@ import (
 
 	"logstore/integration/harness"
 	"logstore/integration/shop"
+	"logstore/pkg/analysis/usage"
 	"logstore/pkg/push/discards"
-	"logstore/pkg/querier/usage"
 )
 
 // TestShopIsStoredWhole replays every recording into a store without a configuration.

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/pkg/analysis/usage"
 	"logstore/pkg/auth"
-	"logstore/pkg/querier/usage"
 )
 
 const usageUsers = `users:

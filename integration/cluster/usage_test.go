@@ -20,9 +20,9 @@ import (
 
 	"logstore/integration/harness"
 	"logstore/integration/harness/faultproxy"
+	"logstore/pkg/analysis/usage"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/push/wire"
-	"logstore/pkg/querier/usage"
 	"logstore/pkg/store/inventory"
 )
 

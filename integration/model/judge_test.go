@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/detected"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/compactor"
 	"logstore/pkg/format/logline"
@@ -21,7 +22,6 @@ import (
 	"logstore/pkg/logql/syntax"
 	pkgmodel "logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
 )
 
 // The guarantees that a history can violate.

@@ -14,11 +14,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/detected"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 	pkgmodel "logstore/pkg/model"
-	"logstore/pkg/querier/detected"
 )
 
 // nameQuery is a route whose answer is judged as a set of names. The index answers most of these routes by chunks and

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"time"
 
+	"logstore/pkg/analysis/logdiff"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/logdiff"
 )
 
 // defaultChangedLimit is how many differences are returned.

@@ -17,11 +17,11 @@ import (
 
 	"logstore/internal/epoch"
 	"logstore/internal/truncate"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/objstore/home"
-	"logstore/pkg/querier/search"
 )
 
 // requestIDHeader has the ID of a new request, since the answer has no body.

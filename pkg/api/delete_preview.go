@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/model"
-	"logstore/pkg/querier/search"
 )
 
 // pathDeletePreview is a route of its own, not a parameter of the route that creates requests. Loki and earlier

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"strconv"
 
+	"logstore/pkg/analysis/detected"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
 )
 
 // defaultFieldLimit is how many fields, or values of one, are returned.

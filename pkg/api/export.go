@@ -9,12 +9,12 @@ import (
 
 	"logstore/internal/redact"
 	"logstore/internal/truncate"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/search"
 )
 
 const pathExport = "/logstore/api/v1/export"

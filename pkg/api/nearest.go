@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"net/http"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/querier/search"
 )
 
 const pathNearest = "/logstore/api/v1/nearest"

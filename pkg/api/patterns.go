@@ -5,8 +5,8 @@ import (
 	"context"
 	"net/http"
 
+	"logstore/pkg/analysis/patterns"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
 )
 

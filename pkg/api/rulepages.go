@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"logstore/internal/truncate"
-	"logstore/pkg/querier/search"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/ruler/rules"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/model"
-	"logstore/pkg/querier/search"
 )
 
 // search translates the search q into LogQL. The time range only matters to notes, subsearches and units.

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/auth"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler/rules"
 )
 

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"strings"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/model"
-	"logstore/pkg/querier/search"
 )
 
 // searchRule returns the rule for a search and a condition, and saves nothing. With expr alone, it explains that

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"strings"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 )
 
 // tableAnswer is the answer of searchTable without its lines.

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"time"
 
+	"logstore/pkg/analysis/services"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/querier/services"
 )
 
 const (

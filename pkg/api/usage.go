@@ -4,9 +4,9 @@ import (
 	"net/http"
 	"time"
 
+	"logstore/pkg/analysis/usage"
 	"logstore/pkg/auth"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/querier/usage"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"logstore/pkg/patterns"
+	"logstore/pkg/analysis/patterns"
 )
 
 // removeSavedPatterns removes the patterns that releases up to 0.5.0 mined at ingest. They quote lines, and no delete

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"time"
 
+	"logstore/pkg/analysis/usage"
 	"logstore/pkg/cluster"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/usage"
 )
 
 // callUsage asks a member for its discards and its inventory.

@@ -6,7 +6,7 @@
 // is older than max_query_lookback (lookback.go). A search that names a service and exceeds a limit runs again over
 // the streams of that service (own_streams.go).
 //
-// Packages detected, logdiff, search, services and tail are clients of the querier. Tails evaluate pushed lines
+// Package tail and those of pkg/analysis are clients of the querier. Tails evaluate pushed lines
 // themselves, by the rules of a LiveQuery (live.go).
 //
 // A fact of one query is a field of its request. The context has only what all queries of a client's call inherit

@@ -7,6 +7,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/analysis/patterns"
+	"logstore/pkg/analysis/services"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
@@ -15,9 +17,7 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/services"
 )
 
 func TestLimitsOfInternalQueries(t *testing.T) {

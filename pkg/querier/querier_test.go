@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/leaktest"
+	"logstore/pkg/analysis/detected"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
@@ -24,7 +25,6 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

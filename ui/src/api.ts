@@ -176,7 +176,7 @@ export function flatten(streams: { stream: Labels; values: [string, string, Entr
 // terms, which all must match. If it is staged, its only term is a log query with stages. Otherwise a run of stages is a term.
 export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[]; highlights?: string[]; focus?: string[]; staged?: boolean; pipes?: Pipes }
 
-// Pipes are those of a search, taken apart; see Description in pkg/querier/search. Their LogQL has a window of 5m.
+// Pipes are those of a search, taken apart; see Description in pkg/analysis/search. Their LogQL has a window of 5m.
 export interface Pipes {
   text: string; groups: (Column & { text?: string })[]; figures: Figure[]; count?: string; steps: { text: string; columns: string[]; descending?: boolean }[];
   histogram?: string; sort_by?: string; descending?: boolean; limit?: number; resolved?: string; fields?: string[];

@@ -62,7 +62,7 @@ function offsetAt(ms: number): number {
 }
 
 // zoneOffsets describes the zone around a time range to the store, whose own data on zones may be older than the
-// browser's. pkg/querier/search/zone.go reads it. The first interval of a table may begin a year before the range.
+// browser's. pkg/analysis/search/zone.go reads it. The first interval of a table may begin a year before the range.
 export function zoneOffsets(start: number, end: number): string {
   const year = 367 * 86400e3, at = (quarter: number) => offsetAt(quarter * 900e3) / 1e3;
   let quarter = Math.floor(Math.max(0, start - year) / 900e3);

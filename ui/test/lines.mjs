@@ -14,7 +14,7 @@ const examples = (path) => JSON.parse(readFileSync(new URL(`../../pkg/${path}`, 
 test("the page tells a search from LogQL as the store does, and Grafana's grammar accepts translations", async () => {
   const { isSearch } = await source('search/terms.ts');
   const { firstError } = await source('logql.ts');
-  const { search, logql } = examples('querier/search/testdata/languages.json');
+  const { search, logql } = examples('analysis/search/testdata/languages.json');
   assert.deepEqual([...search, ...logql].filter(isSearch), search);
   assert.deepEqual(logql.filter(firstError), []);
   assert.equal(isSearch('{a="b"} |= "c" logfmt'), false, 'a stage without its bar is no term');

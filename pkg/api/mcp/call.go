@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/search"
 )
 
 // The bytes of a result.

@@ -13,11 +13,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/logdiff"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/logdiff"
-	"logstore/pkg/querier/search"
 )
 
 // changed lists the rows of a comparison, in the order of the API: the first row of each service, then the second ones.

@@ -9,12 +9,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/didyoumean"
+	"logstore/pkg/analysis/logdiff"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/logdiff"
-	"logstore/pkg/querier/search"
 )
 
 // maxNearest is the number of values that are named in place of one that no line has.

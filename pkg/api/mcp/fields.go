@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/analysis/detected"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
-	"logstore/pkg/querier/search"
 )
 
 // fieldLines is the number of the newest lines in which fields are looked for, beside the catalogue of the time range.

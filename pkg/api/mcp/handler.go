@@ -15,12 +15,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/iolock"
+	"logstore/pkg/analysis/detected"
+	"logstore/pkg/analysis/patterns"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
-	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler/rules"
 )
 

@@ -13,9 +13,9 @@ import (
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 )
 
 // maxEvaluations limits the steps at which a query with short windows is evaluated.

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/search"
 )
 
 // overview lists the services, those with the most errors first. The counts of a selector come from the index, so it

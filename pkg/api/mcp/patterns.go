@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"logstore/pkg/analysis/patterns"
 	"logstore/pkg/logql/sample"
-	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
 )
 

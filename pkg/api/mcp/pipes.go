@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/querier/search"
 )
 
 // piped is the tool search for a search with pipes. Its result has no cursor, since it is not in the order of time.

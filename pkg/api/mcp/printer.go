@@ -7,10 +7,10 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 )
 
 const (

@@ -15,14 +15,14 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/analysis/detected"
+	"logstore/pkg/analysis/patterns"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
 )
 
 // The default time range of a call begins at eight, and ends an hour later.

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
-	"logstore/pkg/querier/logdiff"
+	"logstore/pkg/analysis/logdiff"
 	"logstore/pkg/ruler/rules"
 )
 

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/analysis/patterns"
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/patterns"
-	"logstore/pkg/patterns/miner"
 	"logstore/pkg/querier"
 )
 

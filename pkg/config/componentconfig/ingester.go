@@ -3,10 +3,10 @@ package componentconfig
 import (
 	"path/filepath"
 
+	"logstore/pkg/analysis/patterns"
 	"logstore/pkg/distributor"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/ingester"
-	"logstore/pkg/patterns"
 	"logstore/pkg/ring"
 )
 

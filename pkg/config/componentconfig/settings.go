@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"logstore/internal/trace"
+	"logstore/pkg/analysis/patterns"
 	"logstore/pkg/api"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/compactor"
@@ -18,7 +19,6 @@ import (
 	"logstore/pkg/ingester"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
-	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/tail"
 	"logstore/pkg/ring"

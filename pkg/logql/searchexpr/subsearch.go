@@ -8,7 +8,7 @@ import (
 	"unicode"
 )
 
-// A subsearch, as in id:in(level:error | fields id), is no predicate on one entry. So package querier/search runs it
+// A subsearch, as in id:in(level:error | fields id), is no predicate on one entry. So package analysis/search runs it
 // first, and writes its values in its place: id:[found "a" "b"]. Only that list stands in LogQL. Earlier releases
 // refuse the list as a malformed range.
 

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"logstore/pkg/querier/search"
+	"logstore/pkg/analysis/search"
 )
 
 // Audit has the store check the expression of a rule against its lines. group is the rule's group, without other rules.

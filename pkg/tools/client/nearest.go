@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"logstore/pkg/querier/search"
+	"logstore/pkg/analysis/search"
 )
 
 // Nearest asks for the lines of a query that are nearest to a time range. An empty query selects all lines.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"logstore/pkg/querier/search"
+	"logstore/pkg/analysis/search"
 )
 
 // RuleOf returns the rule that fires for the rows of a search with where. Its window is as long as the time range.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"logstore/pkg/querier/search"
+	"logstore/pkg/analysis/search"
 )
 
 // Table is the result of a search with pipes: columns and rows, or else entries in their order.

@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"logstore/pkg/querier/usage"
+	"logstore/pkg/analysis/usage"
 )
 
 // Usage returns the usage of the client's tenants, with the services and labels of a time range.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"logstore/internal/bytesize"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )

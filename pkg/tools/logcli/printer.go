@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )

@@ -10,9 +10,9 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )

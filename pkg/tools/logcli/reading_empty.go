@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )

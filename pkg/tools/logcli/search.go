@@ -5,7 +5,7 @@ import (
 	"flag"
 	"strings"
 
-	"logstore/pkg/querier/search"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"

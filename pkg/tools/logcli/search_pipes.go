@@ -6,9 +6,9 @@ import (
 	"errors"
 	"flag"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/jsonscan"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"logstore/internal/bytesize"
-	"logstore/pkg/querier/usage"
+	"logstore/pkg/analysis/usage"
 	"logstore/pkg/store/inventory"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/english"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"

@@ -16,7 +16,7 @@ function filtersOf(query: string): string | null {
       if (type.isError) possible = false;
       if (name === 'Matcher') matchers.push(text(node));
       if (name !== 'PipelineStage') return true;
-      // The exclusion of a pattern has three stages (pkg/patterns/selection.go). A rule spares all lines of its text.
+      // The exclusion of a pattern has three stages (pkg/analysis/patterns/selection.go). A rule spares all lines of its text.
       const [, quote, excluded] = /^\| regexp (.).*\(\?P<in_pattern>(.*)\)\)\$\1$/s.exec(text(node)) ?? [];
       if (quote) filters.push(`!~ ${quote}(?s)^${excluded}$${quote}`);
       if (quote || /^\| (label_format )?in_pattern=""( or |$)/.test(text(node))) return false;

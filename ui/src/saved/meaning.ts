@@ -1,4 +1,4 @@
-// What the store says about a metric query or a rule. pkg/querier/search/meaning.go describes the fields.
+// What the store says about a metric query or a rule. pkg/analysis/search/meaning.go describes the fields.
 import { json, queryRange, type Times } from '../api';
 
 // Condition says when an alert fires: for the rows that where keeps, above or below a threshold, if there are no

@@ -1,4 +1,4 @@
-// The usage report as the store sends it. The store owns all figures and verdicts; pkg/querier/usage describes them.
+// The usage report as the store sends it. The store owns all figures and verdicts; pkg/analysis/usage describes them.
 import { json, type Params } from '../api';
 import { count } from '../units';
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/patterns/miner"
 )
 
 const (

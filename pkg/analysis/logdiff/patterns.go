@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/logline/meaning"
-	"logstore/pkg/patterns/miner"
 )
 
 const (

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/leaktest"
+	"logstore/pkg/analysis/detected"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
@@ -20,7 +21,6 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
+	"logstore/pkg/analysis/detected"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/querier/detected"
 )
 
 func TestValuesOfTheWholeRange(t *testing.T) {

@@ -10,12 +10,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/analysis/detected"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/detected"
 )
 
 // TestFieldsOfOlderLines checks that the catalogue adds the fields that the newest lines lack.

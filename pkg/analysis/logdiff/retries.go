@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline/meaning"
-	"logstore/pkg/patterns/miner"
 )
 
 // A client that retries repeats one error, with its own name in it. Such a burst is one occurrence, and so it is no

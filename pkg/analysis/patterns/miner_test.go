@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/patterns"
+	"logstore/pkg/analysis/patterns"
 )
 
 const second = int64(time.Second)

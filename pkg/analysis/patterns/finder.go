@@ -11,11 +11,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/patterns/miner"
 )
 
 const (

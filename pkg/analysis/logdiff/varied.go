@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline/meaning"
-	"logstore/pkg/patterns/miner"
 )
 
 // uniteVaried unites the rare errors of one message and type if they differ in names. The miner cannot see that in a

@@ -7,9 +7,9 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/patterns/miner"
 )
 
 // These stand for the stages that extract a part of a request, and a field as a search reads it.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"logstore/pkg/patterns/miner"
+	"logstore/pkg/analysis/patterns/miner"
 )
 
 // maxTrials is the number of examples on which the stage of a wildcard is tried.

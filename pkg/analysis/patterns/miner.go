@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/patterns/miner"
+	"logstore/pkg/analysis/patterns/miner"
 )
 
 // Config configures mining and its limits.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline/meaning"
-	"logstore/pkg/patterns/miner"
 )
 
 // Errors are told apart in two steps. A miner groups them, so that IDs and names make no new error. But it also groups

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/search"
 )
 
 // slowIndex has no labels, and takes a second to say so.

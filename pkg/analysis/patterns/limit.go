@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline"
-	"logstore/pkg/patterns/miner"
 )
 
 // limit merges patterns until at most n remain beside the pattern <_>, and reports whether there were too many. The n/2

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline"
-	"logstore/pkg/patterns/miner"
 )
 
 const (

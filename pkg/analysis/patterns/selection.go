@@ -12,8 +12,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/patterns/miner"
 )
 
 // maxExclusionBytes limits the patterns that a selection excludes, so that it fits into a search.

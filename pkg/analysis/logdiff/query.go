@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline"
-	"logstore/pkg/patterns/miner"
 )
 
 // regexpStage returns the stage that extracts the named groups of a regular expression.

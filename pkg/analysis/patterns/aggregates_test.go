@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/patterns"
+	"logstore/pkg/analysis/patterns"
 )
 
 func TestAggregates(t *testing.T) {

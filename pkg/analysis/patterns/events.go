@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline/meaning"
-	"logstore/pkg/patterns/miner"
 )
 
 // maxErrors is the number of different errors of one event above which they are taken to differ in names.
