@@ -115,7 +115,8 @@ func TestReadersWarnOfALostChunk(t *testing.T) {
 		case "usage": // It opens no chunk, not even one without a skip index.
 			r := sh.run(args...)
 			require.Contains(t, r.stderr, "chunks that have no skip index (2)")
-			require.NotContains(t, r.stderr, lostLines)
+			require.Equal(t, cli.ExitFindings, r.code, r.stderr)
+			require.Contains(t, sh.ok(append(args, "-query-tags=incomplete=ok")...), "Stored")
 		case "labels", "series": // The index still has both streams.
 			require.Regexp(t, `(?s)mail.*shop|^app\n`, sh.ok(args...))
 		default:

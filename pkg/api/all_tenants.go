@@ -55,7 +55,7 @@ func (a *API) withTenantsOf(ctx context.Context, span model.Interval) (context.C
 	var ids, warnings []string
 	err := a.deps.Querier.WithTimeout(ctx, func(ctx context.Context) (err error) {
 		ids, warnings, err = a.deps.AllTenants(ctx, span)
-		querier.Warn(ctx, warnings...)
+		querier.PassOn(ctx, warnings)
 		return err
 	})
 	return tenant.InjectAll(ctx, ids), err

@@ -3,7 +3,6 @@ package querier
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -56,7 +55,7 @@ func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r Labe
 	case err != nil && (ctx.Err() != nil || errors.Is(err, ErrStopped)):
 		return nil, err
 	case err != nil:
-		Warn(ctx, fmt.Sprintf("%sstructured metadata was not searched for values: %s", completeness.WarnLost, err))
+		Warn(ctx, completeness.LinesMissing, "structured metadata was not searched for values: %s", err)
 	case len(ofMetadata) > 0:
 		return ofMetadata, nil
 	}
@@ -167,9 +166,9 @@ func (q *Querier) timeWithSkipIndexes(ctx context.Context, ids []string, r Label
 		return fanout.EachTenant(ctx, ids, logql.Selection{Matchers: r.Matchers, Interval: r.Interval}, shorten)
 	})
 	if rest != r.Interval {
-		Warn(ctx, fmt.Sprintf("structured metadata before %s was not searched for values: on those days the name is "+
-			"a stream label, and the chunks have no skip indexes",
-			time.Unix(0, rest.Start).UTC().Format(time.RFC3339)))
+		Warn(ctx, completeness.LinesMissing, "structured metadata before %s was not searched for values: "+
+			"on those days the name is a stream label, and the chunks have no skip indexes",
+			time.Unix(0, rest.Start).UTC().Format(time.RFC3339))
 	}
 	return rest, err
 }

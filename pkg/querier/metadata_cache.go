@@ -98,7 +98,7 @@ func askWarned[T any](ctx context.Context, span model.Interval, ask func(context
 	answer, err = ask(logql.WithFetchStats(ctx, fetches), span)
 	verdict := completeness.Of(fetches)
 	if err == nil {
-		Warn(ctx, verdict.Warnings...)
+		PassOn(ctx, verdict.Warnings)
 		err = completeness.Refusal(ctx)
 	}
 	return answer, verdict.Cacheable, err

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/membudget"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -40,9 +41,9 @@ func (q *Querier) metadataValues(ctx context.Context, ids []string, name string,
 		err := s.run(ctx, r.Interval)
 		switch limit := exceededCostLimit(err); {
 		case errors.Is(err, errManyValues):
-			Warn(ctx, fmt.Sprintf(partialValues, err))
+			Warn(ctx, completeness.Remark, partialValues, err)
 		case limit != "":
-			Warn(ctx, fmt.Sprintf(partialValues, "the search in structured metadata has reached "+limit))
+			Warn(ctx, completeness.Remark, partialValues, "the search in structured metadata has reached "+limit)
 		case err != nil:
 			return err
 		}
@@ -130,7 +131,7 @@ func (s *metadataSearch) addNewest(ctx context.Context, within model.Interval) (
 	if err != nil {
 		return 0, 0, err
 	}
-	Warn(ctx, res.Warnings...)
+	PassOn(ctx, res.Warnings)
 
 	streams, _ := res.Value.(engine.Streams)
 	newest, oldest, lines := within.Start, within.End, 0
@@ -167,7 +168,7 @@ func (q *Querier) countLinesBy(
 	if err != nil {
 		return nil, err
 	}
-	Warn(ctx, res.Warnings...)
+	PassOn(ctx, res.Warnings)
 	vector, _ := res.Value.(engine.Vector)
 	return vector, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/logqltest/enginetest"
@@ -196,6 +197,7 @@ func TestValuesOfALabelFetchNoChunksOfLoki(t *testing.T) {
 			require.Equal(t, test.ofLabel, values)
 			require.Len(t, warnings, 1)
 			require.Contains(t, warnings[0], "before 1970-01-01T00:00:50Z was not searched")
+			require.True(t, completeness.MissesLines(warnings[0]), warnings[0])
 
 			values, warnings = valuesOf(t, f.q, "pod", `{app="a"}`, 0, 200*second)
 			require.Equal(t, []string{"p"}, values)

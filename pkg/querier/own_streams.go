@@ -3,7 +3,6 @@ package querier
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 
@@ -54,9 +53,9 @@ func (r *request) evaluateOwnStreams(req engine.Request, refusal error) (engine.
 		return engine.Result{Stats: res.Stats}, refusal
 	}
 	if err == nil {
-		res.Warnings = append(res.Warnings, fmt.Sprintf("%sonly the service's own streams were searched, because "+
-			"looking for its name in the fields of other services exceeds %s",
-			completeness.WarnLost, exceededCostLimit(refusal)))
+		res.Warnings = append(res.Warnings, completeness.LinesMissing.Text("only the service's own streams were "+
+			"searched, because looking for its name in the fields of other services exceeds %s",
+			exceededCostLimit(refusal)))
 	}
 	return res, err
 }

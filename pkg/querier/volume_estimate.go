@@ -3,12 +3,12 @@ package querier
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/model"
@@ -47,7 +47,7 @@ func (q *Querier) estimateStreams(ctx context.Context, interval model.Interval) 
 		return nil, err
 	}
 	if unknown := q.addPeerSizes(ctx, interval, e.unsized, e.sizes); unknown > 0 {
-		Warn(ctx, fmt.Sprintf("the volumes exclude chunks that have no skip index (%d)", unknown))
+		Warn(ctx, completeness.LinesMissing, "the volumes exclude chunks that have no skip index (%d)", unknown)
 	}
 	return e.sizes, nil
 }

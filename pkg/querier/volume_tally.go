@@ -125,7 +125,7 @@ func (r *request) tallyRemote(ctx context.Context, member string, v VolumeReques
 	if err != nil {
 		return nil, err
 	}
-	Warn(ctx, a.result.Warnings...)
+	PassOn(ctx, a.result.Warnings)
 	if fetches := logql.FetchStatsOf(ctx); a.incomplete && fetches != nil {
 		fetches.Missing.Add(1)
 	}

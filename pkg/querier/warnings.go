@@ -23,8 +23,13 @@ func WithWarnings(ctx context.Context) (context.Context, *Warnings) {
 	return context.WithValue(ctx, warningsKey{}, w), w
 }
 
-// Warn adds warnings to those of the context, if it gathers them.
-func Warn(ctx context.Context, list ...string) {
+// Warn adds a new warning to those of the context, if it gathers them.
+func Warn(ctx context.Context, kind completeness.Kind, format string, args ...any) {
+	PassOn(ctx, []string{kind.Text(format, args...)})
+}
+
+// PassOn adds the warnings of another answer to those of the context, if it gathers them.
+func PassOn(ctx context.Context, list []string) {
 	_ = completeness.Refusal(ctx, list...) // A strict request gets the error when it ends.
 	w, _ := ctx.Value(warningsKey{}).(*Warnings)
 	if w == nil || len(list) == 0 {

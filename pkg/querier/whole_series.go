@@ -105,7 +105,7 @@ func (r *request) lookUp(ctx context.Context, ask func(context.Context) error) e
 			return err
 		}
 		verdict := completeness.Of(fetches)
-		Warn(ctx, verdict.Warnings...)
+		PassOn(ctx, verdict.Warnings)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.incomplete = r.incomplete || !verdict.Cacheable

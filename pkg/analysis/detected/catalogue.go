@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
@@ -59,13 +60,13 @@ func (f Finder) catalogue(ctx context.Context, p engine.Query, opts Options) (fi
 	}
 	res, err := f.Querier.Query(ctx, engine.CatalogueRequest{Query: p})
 	if err != nil {
-		querier.Warn(ctx, noCatalogue)
+		querier.Warn(ctx, completeness.Remark, noCatalogue)
 		return nil, nil
 	}
-	querier.Warn(ctx, res.Warnings...)
+	querier.PassOn(ctx, res.Warnings)
 	found, _ := res.Value.(engine.Catalogue)
 	if found.Partial {
-		querier.Warn(ctx, PartialCatalogue)
+		querier.Warn(ctx, completeness.Remark, PartialCatalogue)
 	}
 	for _, c := range found.Fields {
 		if c.Kind == skipindex.Array {

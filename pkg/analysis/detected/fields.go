@@ -207,7 +207,7 @@ func (f Finder) detect(ctx context.Context, p engine.LogRequest, more widening, 
 	if err != nil {
 		return nil, err
 	}
-	querier.Warn(ctx, res.Warnings...)
+	querier.PassOn(ctx, res.Warnings)
 	streams, _ := res.Value.(engine.Streams)
 	set, err := newFieldSet(ctx)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
@@ -28,9 +29,9 @@ func (f Finder) widen(ctx context.Context, p engine.Query, set *fieldSet, add wi
 	source := &sample.Source{Querier: f.Querier}
 	within := model.Interval{Start: p.Start, End: p.End}
 	if add(set, querier.WithInternalQueries(ctx, p.Text), source, p.Expr.(*syntax.LogQuery), within) != nil {
-		querier.Warn(ctx, noSample)
+		querier.Warn(ctx, completeness.Remark, noSample)
 	}
-	querier.Warn(ctx, source.Warnings()...)
+	querier.PassOn(ctx, source.Warnings())
 
 	for _, d := range set.fields {
 		d.older = true

@@ -355,7 +355,7 @@ func (a *auditor) ask(ctx context.Context, req engine.MetricRequest) (_ engine.V
 		return nil, nil
 	}
 	res, err := a.store.Query(ctx, req)
-	querier.Warn(a.user, res.Warnings...)
+	querier.PassOn(a.user, res.Warnings)
 	for _, kind := range []error{
 		engine.ErrPipeline, engine.ErrMaxSeries, engine.ErrManyToMany, engine.ErrDuplicateSeries,
 	} {

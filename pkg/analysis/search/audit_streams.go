@@ -333,7 +333,7 @@ func (a *auditor) countsBy(lines *syntax.LogQuery, start, end int64, window time
 	query.LeastLength = time.Duration(query.End - query.Start)
 	res, err := a.store.Query(a.ctx, engine.MetricRequest{Query: query, Step: window})
 	a.err = cmp.Or(a.err, err)
-	querier.Warn(a.ctx, res.Warnings...)
+	querier.PassOn(a.ctx, res.Warnings)
 	matrix, _ := res.Value.(engine.Matrix)
 	return matrix
 }

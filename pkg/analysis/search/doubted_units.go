@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -21,7 +22,7 @@ func (q *Query) CheckUnits(ctx context.Context, store Querier, interval model.In
 	}
 	if note := q.doubtOfUnits(ctx, store, interval, result.converted); note != "" {
 		result.Doubtful = true
-		querier.Warn(ctx, note)
+		querier.Warn(ctx, completeness.Remark, "%s", note)
 	}
 }
 

@@ -67,7 +67,7 @@ func (l *lookups) run(query *syntax.LogQuery, req engine.Request) engine.Value {
 
 	res, err := l.querier.Query(l.ctx, req)
 	l.err = err
-	querier.Warn(l.ctx, res.Warnings...)
+	querier.PassOn(l.ctx, res.Warnings)
 	return res.Value
 }
 

@@ -161,7 +161,7 @@ func (w *walk) firstLine(ctx context.Context, queries []*syntax.LogQuery, window
 		if err != nil {
 			return 0, err
 		}
-		querier.Warn(ctx, res.Warnings...)
+		querier.PassOn(ctx, res.Warnings)
 		w.bytesRead += res.Stats.BytesProcessed
 
 		streams, _ := res.Value.(engine.Streams)

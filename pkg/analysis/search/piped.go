@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"logstore/internal/cpupool"
 	"logstore/internal/english"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -54,7 +54,7 @@ type Result struct {
 	converted bool
 }
 
-// Run returns the result of a resolved search with its pipes. The warnings go to querier.Warn.
+// Run returns the result of a resolved search with its pipes. The warnings go to the context.
 func (q *Query) Run(ctx context.Context, runner Runner, req Request, advice *Advice) (Result, error) {
 	if q.search == nil {
 		return Result{}, syntax.NewError(q.logQL, 0, "this LogQL query has no pipes",
@@ -81,8 +81,8 @@ func (q *Query) Run(ctx context.Context, runner Runner, req Request, advice *Adv
 		return Result{}, err
 	}
 	if out.Cut = all > most; out.Cut && most != req.Limit {
-		querier.Warn(ctx, fmt.Sprintf("the table is cut after %s of %s: add | where, or | sort and | limit",
-			english.Grouped(most), english.Plural(all, "row")))
+		querier.Warn(ctx, completeness.Remark, "the table is cut after %s of %s: add | where, or | sort and | limit",
+			english.Grouped(most), english.Plural(all, "row"))
 	}
 	out.converted = r.converted
 	r.nameIntervals(&out)
@@ -219,7 +219,7 @@ func (r *run) value(req engine.MetricRequest) (_ engine.Value, estimated bool, e
 	if refusal, ok := errors.AsType[*engine.MemoryError](err); ok {
 		err = &engine.MemoryError{Fault: refusal.Fault, Advice: memoryAdvice}
 	}
-	querier.Warn(r.ctx, res.Warnings...)
+	querier.PassOn(r.ctx, res.Warnings)
 	estimated = slices.ContainsFunc(res.Stats.Parts, func(p engine.PartStats) bool { return p.Estimated > 0 })
 	return res.Value, estimated, err
 }

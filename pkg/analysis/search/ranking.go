@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/english"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -69,8 +70,8 @@ func (r *run) firstOf(first func(n int) (engine.Streams, error)) (Result, error)
 	// One more line shows whether the result is cut.
 	lines, err := first(min(cmp.Or(r.pipes.Limit, most+1), most+1))
 	if len(lines) > most && most != r.Limit {
-		querier.Warn(r.ctx, fmt.Sprintf("the result is cut after %s (limit max_entries_limit_per_query): "+
-			"shorten the time range, or raise that limit", english.Plural(most, "line")))
+		querier.Warn(r.ctx, completeness.Remark, "the result is cut after %s (limit max_entries_limit_per_query): "+
+			"shorten the time range, or raise that limit", english.Plural(most, "line"))
 	}
 	return Result{Lines: lines[:min(len(lines), most)], Cut: len(lines) > most}, err
 }
@@ -84,7 +85,7 @@ func (r *run) entries(query *syntax.LogQuery, limit int) (out engine.Streams, _ 
 		Categorize: true,
 		Origins:    true,
 	})
-	querier.Warn(r.ctx, res.Warnings...)
+	querier.PassOn(r.ctx, res.Warnings)
 	streams, _ := res.Value.(engine.Streams)
 	for _, s := range streams {
 		for i := range s.Entries {

@@ -14,6 +14,7 @@ import (
 	"logstore/internal/english"
 	"logstore/internal/keytable"
 	"logstore/internal/membudget"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -130,8 +131,8 @@ func (r *run) fill(g *groups, i int, f figure) error {
 		return err
 	}
 	if estimated {
-		querier.Warn(r.ctx, fmt.Sprintf("the column %s is approximate (within about 1%%), because its values do not "+
-			"fit in memory: shorten the time range for an exact result", searchexpr.Phrase(f.Name)))
+		querier.Warn(r.ctx, completeness.Remark, "the column %s is approximate (within about 1%%), because "+
+			"its values do not fit in memory: shorten the time range for an exact result", searchexpr.Phrase(f.Name))
 	}
 	return r.set(g, i, values)
 }

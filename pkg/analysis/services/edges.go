@@ -75,7 +75,7 @@ func (r *reader) countAt(ctx context.Context, edges []edge, refine refinement) (
 			}
 			query := engine.Query{Text: text, Expr: expr, Start: e.at, End: e.at}
 			res, err := r.querier.Query(ctx, engine.MetricRequest{Query: query, Instant: true})
-			querier.Warn(ctx, res.Warnings...)
+			querier.PassOn(ctx, res.Warnings)
 			vector, _ := res.Value.(engine.Vector)
 			for _, series := range vector {
 				if name := series.Labels.Get(r.label); e.lines[name] > 0 {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/analysis/search"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -84,7 +85,7 @@ func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) 
 	}
 	if req.Latency {
 		if err := r.addLatencies(ctx, names); err != nil {
-			querier.Warn(ctx, "Failed to load latencies: "+err.Error())
+			querier.Warn(ctx, completeness.Remark, "Failed to load latencies: %s", err)
 		}
 	}
 

@@ -51,7 +51,7 @@ func (r *reader) eachPoint(
 			return err
 		}
 		res, err := r.querier.Query(ctx, p)
-		querier.Warn(ctx, res.Warnings...)
+		querier.PassOn(ctx, res.Warnings)
 		matrix, _ := res.Value.(engine.Matrix)
 		vector, _ := res.Value.(engine.Vector)
 		adding.Lock()

@@ -75,7 +75,7 @@ func (r *Reporter) Tenants(ctx context.Context, req Request) (*Report, error) {
 		})
 	}
 	if err != nil {
-		querier.Warn(ctx, "cannot list services and labels: "+redact.Places(err.Error()))
+		querier.Warn(ctx, completeness.Remark, "cannot list services and labels: %s", redact.Places(err.Error()))
 	}
 
 	report.Status, report.Warnings = report.status(), warnings.List()
@@ -89,8 +89,8 @@ func (r *Reporter) storedAndRefused(ctx context.Context, ids []string, operator 
 	report := &Report{Restricted: len(q.Tenants) == 0}
 	unrestricted := len(q.Tenants) == len(ids)
 	if !report.Restricted && !unrestricted {
-		querier.Warn(ctx, "for tenants restricted by a label policy, stored bytes are hidden, and refused lines are "+
-			"counted only for the allowed streams")
+		querier.Warn(ctx, completeness.Remark, "for tenants restricted by a label policy, stored bytes are hidden, "+
+			"and refused lines are counted only for the allowed streams")
 	}
 	if operator && unrestricted {
 		q.Disks, q.DiscardsOf = true, []string{discards.UnknownTenant}

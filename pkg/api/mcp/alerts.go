@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/redact"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -42,7 +43,7 @@ func (c *call) alerts(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		querier.Warn(ctx, warnings...)
+		querier.PassOn(ctx, warnings)
 		owner := ""
 		if len(ids) > 1 {
 			owner = " of tenant " + word(id)
@@ -69,7 +70,7 @@ func (c *call) alerts(ctx context.Context) error {
 // ruleRow returns the row of a rule that fires, or "". A rule that fails cannot fire, so it gives a warning.
 func (c *call) ruleRow(ctx context.Context, rule *rules.RuleStatus, owner string) string {
 	if rule.LastError != "" {
-		querier.Warn(ctx, fmt.Sprintf("the rule %s is failing: %s", rule.Name, redact.Places(rule.LastError)))
+		querier.Warn(ctx, completeness.Remark, "the rule %s is failing: %s", rule.Name, redact.Places(rule.LastError))
 	}
 	isPending := func(a rules.AlertStatus) bool { return a.State != "firing" }
 	firing := slices.DeleteFunc(slices.Clone(*rule.Alerts), isPending)

@@ -160,7 +160,7 @@ func (c *call) evaluate(ctx context.Context, req engine.Request) (engine.Value, 
 		query.Text = query.Expr.String()
 	}
 	res, err := c.deps.Querier.Scan(ctx, req.With(query))
-	querier.Warn(ctx, res.Warnings...)
+	querier.PassOn(ctx, res.Warnings)
 	return res.Value, err
 }
 

@@ -163,7 +163,7 @@ func (c *call) compare(
 
 // noteComparison says what was compared.
 func (c *call) noteComparison(ctx context.Context, p logdiff.Progress) {
-	querier.Warn(ctx, p.Warnings...)
+	querier.PassOn(ctx, p.Warnings)
 	if p.Read < p.Of {
 		c.out.sampled = fmt.Sprintf("%d of %d lines were read (shorten the range for a fuller sample)", p.Read, p.Of)
 	}

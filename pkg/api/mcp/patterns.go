@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/pkg/analysis/patterns"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/querier"
 )
@@ -32,7 +33,7 @@ func (c *call) patterns(ctx context.Context) error {
 	if found.Sampled {
 		c.out.sampled = "counts are estimates (shorten the range or narrow the query to find rare patterns)"
 	}
-	querier.Warn(ctx, found.Incomplete...)
+	querier.PassOn(ctx, found.Incomplete)
 	c.out.list(len(found.Patterns), "pattern", "narrow the query")
 	if len(found.Patterns) == 0 {
 		return c.explainEmpty(ctx, query)
@@ -50,7 +51,7 @@ func (c *call) patterns(ctx context.Context) error {
 		}
 		variants, err := c.variantsOf(ctx, own, p, step)
 		if sample.ExceedsLimit(err) {
-			querier.Warn(ctx, "some patterns have no example: "+err.Error())
+			querier.Warn(ctx, completeness.Remark, "some patterns have no example: %s", err)
 			err = nil
 		}
 		return c.patternRow(p, variants) + c.out.logQLLine(own.String()), err

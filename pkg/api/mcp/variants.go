@@ -96,7 +96,7 @@ func (c *call) variantsOf(
 	if err != nil {
 		return nil, err
 	}
-	querier.Warn(ctx, source.Warnings()...)
+	querier.PassOn(ctx, source.Warnings())
 
 	if len(set.list) > manyVariants {
 		set.list = byTemplate(messages, set.list)

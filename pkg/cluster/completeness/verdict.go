@@ -2,7 +2,6 @@ package completeness
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,7 +32,7 @@ const (
 	// WarnUndeleted means that delete requests may not have been applied.
 	WarnUndeleted = "the delete requests cannot be read: lines that are to be deleted may be among these; " +
 		"if the object stores work, run " + home.SettleCommand
-	// WarnLost is followed by the reason, such as the object of the bucket that is missing or damaged.
+	// WarnLost begins a warning of the kind LinesMissing. The reason follows, such as a damaged object.
 	WarnLost = "lines may be missing: "
 	// WarnLostMore follows the last WarnLost if not all objects are named.
 	WarnLostMore = WarnLost + "more objects of the store cannot be read than are named here"
@@ -47,13 +46,6 @@ const (
 
 // MembersMark precedes the members that a warning names. The web page then offers the list of members.
 const MembersMark = "; members: "
-
-// MissesLines reports whether a warning says that lines may be missing. It goes by the text, because members send
-// their warnings to each other as text.
-func MissesLines(warning string) bool {
-	beginnings := []string{WarnTooMany, WarnUnreplicated, WarnRejected, WarnUnread, WarnLost, WarnUnflushed, WarnLoki}
-	return slices.ContainsFunc(beginnings, func(b string) bool { return strings.HasPrefix(warning, b) })
-}
 
 // Verdict is the decision about an answer.
 type Verdict struct {
@@ -88,7 +80,7 @@ func Of(f *logql.FetchStats) Verdict {
 	}
 	lost, more := f.Lost()
 	for _, what := range lost {
-		list = append(list, WarnLost+what)
+		list = append(list, LinesMissing.Text("%s", what))
 	}
 	if more > 0 {
 		list = append(list, WarnLostMore)
