@@ -87,7 +87,8 @@ func restoreStore(r *recipe) {
 // restoreLostBucket empties the storage of a store that has a line only in its write-ahead log.
 func restoreLostBucket(r *recipe) {
 	r.push("app=shop", time.Second, "unflushed")
-	r.run("rm -r data/chunks/* data/rules/*")
+	// The store goes on writing, so rm could find a new file in a directory that it has just emptied.
+	r.run("mkdir lost-chunks lost-rules; mv data/chunks/* lost-chunks; mv data/rules/* lost-rules")
 	reportsLoss := func() bool { return strings.Contains(r.run("logstore rules list || :"), "has lost rules") }
 	harness.Eventually(r.T, patience, "the loss of the rules is reported", reportsLoss)
 
