@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 import { services } from './services.mjs';
 
-const { isOngoing, mainIncident, runsOf, startOf, stateOf, trouble } = await source('home/trouble.ts');
+const { firstSign, isOngoing, mainIncident, runsOf, startOf, stateOf, trouble } = await source('home/trouble.ts');
 const { serviceOf, withLatency } = await source('home/services.ts');
 const { stepsOf } = await source('steps.ts');
 const { untilNow } = await source('time.ts');
@@ -42,6 +42,16 @@ test('ongoing trouble comes before trouble that has ended, and both before stead
 test('"What changed?" gets the most urgent run whose start is known', () => {
   const stepOf = (services) => mainIncident(services, sixHours)?.from;
   assert.deepEqual([ranked.toReversed(), ranked.slice(2), ranked.slice(5)].map(stepOf), [69, 68, undefined]);
+});
+
+test('"What changed?" begins at a new pattern shortly before the incident, but not at an old or a later one', () => {
+  const signOf = (...times) =>
+    firstSign(
+      100,
+      times.map((since) => ({ since })),
+      30,
+    );
+  assert.deepEqual([signOf(10, 89, 95), signOf(10), signOf(105), signOf()], [89, 100, 100, 100]);
 });
 
 test('errors have ended after five good minutes, also within a step of two hours', () => {

@@ -17,7 +17,7 @@ import { address } from '../url';
 import { useKeptFocus } from './refresh';
 import { inScope, scopeSelector } from './scope';
 import type { Overview } from './services';
-import { mainIncident, stateOf } from './trouble';
+import { firstSign, mainIncident, stateOf } from './trouble';
 
 interface NewLine {
   since: number;
@@ -137,8 +137,9 @@ export function NewLines({ found, seen, other }: Props) {
     const { query } = timesOf(seen);
     const { start, end, shift } = seen;
     // The cause may be a little earlier, and of many lines the store reads only a sample.
-    const lead = since && Math.min(length / 36, (since - seen.first) / 2);
-    const from = since ? Math.floor((since - lead) / 60e3) * 60e3 : start;
+    const sign = since && firstSign(since, first, length / 12);
+    const lead = sign && Math.min(length / 36, (sign - seen.first) / 2);
+    const from = sign ? Math.floor((sign - lead) / 60e3) * 60e3 : start;
     const to = Math.min(timeOf(seen, incident?.to ?? seen.count), since ? from + Math.max(length / 6, 120e3) : end);
     // The baseline of a young store begins with its oldest line at the earliest.
     const young = seen.first < from && { otherFrom: Math.max(seen.first, 2 * from - to), otherTo: from };
