@@ -52,8 +52,7 @@ func readsClock(e syntax.Expr) bool {
 	if q, ok := e.(*syntax.LogQuery); ok {
 		last := 0
 		for i, s := range q.Stages {
-			switch s.(type) {
-			case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.LabelSearch:
+			if syntax.DropsEntries(s) {
 				last = i
 			}
 		}

@@ -159,15 +159,10 @@ func advise(q *syntax.LogQuery, p *engine.PartStats) (advice []string) {
 	if p.Bytes < fewBytes {
 		return advice
 	}
-	parses, filters := false, false
-	for _, st := range q.Stages {
-		switch st := st.(type) {
-		case *syntax.LineFilter:
-			filters = filters || !st.Op.Negated()
-		case *syntax.JSONParser, *syntax.LogfmtParser, *syntax.RegexpParser, *syntax.PatternParser, *syntax.UnpackParser:
-			parses = true
-		}
-	}
+	filters := slices.ContainsFunc(q.Stages, func(st syntax.Stage) bool {
+		f, ok := st.(*syntax.LineFilter)
+		return ok && !f.Op.Negated()
+	})
 	if !filters && p.Skipped == 0 {
 		advice = append(advice, "No line filter lets the query skip blocks. If all relevant lines contain the same "+
 			`text, add a filter before the other stages: |= "text".`)
@@ -177,7 +172,7 @@ func advise(q *syntax.LogQuery, p *engine.PartStats) (advice []string) {
 		advice = append(advice,
 			"Repeating this query can be faster: once two queries have read a block, "+
 				"the fields that they use are cached as columns.")
-	case p.Reasons[blockplan.Shape] > 0 && parses:
+	case p.Reasons[blockplan.Shape] > 0 && slices.ContainsFunc(q.Stages, syntax.Parses):
 		advice = append(advice, "Columns cannot answer this part, because all parsed labels are kept, a stage "+
 			"rewrites the line, or drop, keep or label_format comes before a parser. Group by the labels that you "+
 			"need: sum by (status) (rate(...)), or avg_over_time(...) by (status).")

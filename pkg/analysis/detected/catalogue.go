@@ -41,13 +41,10 @@ var typeNames = map[skipindex.FieldKind]string{
 func keepsFields(expr syntax.Expr) bool {
 	query, ok := expr.(*syntax.LogQuery)
 	return ok && !slices.ContainsFunc(pipeline.Effective(query.Stages), func(st syntax.Stage) bool {
-		switch st := st.(type) {
-		case *syntax.JSONParser, *syntax.LogfmtParser, *syntax.PatternParser, *syntax.RegexpParser:
-			return false
-		case *syntax.Drop:
-			return slices.ContainsFunc(st.Items, func(item syntax.LabelItem) bool { return !isErrorName(item.Name) })
+		if drop, ok := st.(*syntax.Drop); ok {
+			return slices.ContainsFunc(drop.Items, func(item syntax.LabelItem) bool { return !isErrorName(item.Name) })
 		}
-		return true
+		return !syntax.OnlyParses(st)
 	})
 }
 

@@ -266,7 +266,7 @@ func describeFilters(query *syntax.LogQuery) string {
 	for _, stage := range query.Stages {
 		if s := syntax.SearchIn(stage); s != nil {
 			filters = append(filters, s.Text)
-		} else if isFilter(stage) {
+		} else if syntax.IsFilter(stage) {
 			filters = append(filters, strings.TrimPrefix(stage.String(), "| "))
 		}
 	}

@@ -156,18 +156,10 @@ func (a *auditor) lacksAny(reaching *syntax.LogQuery, needs [][]need) bool {
 	return false
 }
 
-func isFilter(stage syntax.Stage) bool {
-	switch stage.(type) {
-	case *syntax.LineFilter, *syntax.LabelFilterStage:
-		return true
-	}
-	return syntax.SearchIn(stage) != nil
-}
-
 // checkNeed looks for a field in the lines that reach a stage. Since these may be rare, it also looks at what the
 // earlier stages would make of all lines of the streams.
 func (a *auditor) checkNeed(reaching *syntax.LogQuery, n need) (isMet bool, warning string) {
-	unfiltered := queryOf(reaching.Matchers, nil, slices.DeleteFunc(slices.Clone(reaching.Stages), isFilter)...)
+	unfiltered := queryOf(reaching.Matchers, nil, slices.DeleteFunc(slices.Clone(reaching.Stages), syntax.IsFilter)...)
 	lastOfAll := a.lastLine(a.having(unfiltered, n))
 	if warning := a.checkStopped(unfiltered, n, lastOfAll); warning != "" {
 		return false, warning
@@ -279,12 +271,8 @@ func wasInEveryLine(all, with []engine.Point) bool {
 func fieldOf(query *syntax.LogQuery, n need) (field string, by syntax.Stage) {
 	field = n.name
 	for _, stage := range slices.Backward(query.Stages) {
-		var copies []syntax.Extraction
+		copies := syntax.ExtractionsOf(stage)
 		switch s := stage.(type) {
-		case *syntax.JSONParser:
-			copies = s.Extractions
-		case *syntax.LogfmtParser:
-			copies = s.Extractions
 		case *syntax.Extract:
 			copies = []syntax.Extraction{{Name: s.Label, Expression: s.Name}}
 		case *syntax.LabelFormat:

@@ -105,7 +105,7 @@ func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 	if !slices.ContainsFunc(query.Stages, compares) {
 		return l.interval.Start
 	}
-	start, mayHaveFailed := l.interval.End, slices.ContainsFunc(query.Stages, mayHideErrors)
+	start, mayHaveFailed := l.interval.End, slices.ContainsFunc(query.Stages, syntax.RemovesLabels)
 	for _, stream := range l.newest(query, checkedPage) {
 		mayHaveFailed = mayHaveFailed || stream.Labels.Has(errorLabel)
 		for i := range stream.Entries {
@@ -118,18 +118,7 @@ func (l *lookups) startOfPage(query *syntax.LogQuery) int64 {
 	return start
 }
 
-func compares(stage syntax.Stage) bool {
-	filter, ok := stage.(*syntax.LabelFilterStage)
-	return ok && filtersIn[*syntax.NumberFilter](filter.Filter) != nil
-}
-
-func mayHideErrors(stage syntax.Stage) bool {
-	switch stage.(type) {
-	case *syntax.Drop, *syntax.Keep, *syntax.LabelFormat:
-		return true
-	}
-	return false
-}
+func compares(stage syntax.Stage) bool { return syntax.IsLabelFilter(stage) && syntax.CanFail(stage) }
 
 // failingAt returns the query for those of some lines that a filter keeps with an error. A line has only its first
 // error, so the error of a parser would hide that of the filter.
@@ -141,7 +130,7 @@ func failingAt(lines *syntax.LogQuery, filter syntax.Stage) *syntax.LogQuery {
 func filtersErrors(stages []syntax.Stage) bool {
 	for i, stage := range stages {
 		if !pipeline.MayLeaveErrors(stages[:i+1]) {
-			return isFilter(stage) // Otherwise the stage drops the error, and keeps the line.
+			return syntax.IsFilter(stage) // Otherwise the stage drops the error, and keeps the line.
 		}
 	}
 	return false

@@ -99,6 +99,7 @@ func (r *run) listFields() (Result, error) {
 	return out, err
 }
 
+// replacesLine is syntax.WritesLine without decolorize, after which the line still has the fields of the entry.
 func replacesLine(stage syntax.Stage) bool {
 	switch stage.(type) {
 	case *syntax.LineFormat, *syntax.UnpackParser:

@@ -80,7 +80,7 @@ func (a *auditor) checkHiddenFields(query *syntax.LogQuery, matchers []*labels.M
 	}
 
 	for _, stage := range query.Stages {
-		if !isFilter(stage) {
+		if !syntax.IsFilter(stage) {
 			before = append(before, stage)
 		}
 		for _, t := range syntax.SearchedTerms([]syntax.Stage{stage}) {

@@ -31,11 +31,8 @@ func parseSource(selector string) (*syntax.LogQuery, error) {
 // read labels first. The extractions that this package adds to a plain search do not count.
 func changesEntries(query *syntax.LogQuery) bool {
 	return slices.ContainsFunc(query.Stages, func(stage syntax.Stage) bool {
-		switch stage.(type) {
-		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.Extract:
-			return false
-		}
-		return true
+		_, extracts := stage.(*syntax.Extract)
+		return !extracts && !syntax.IsLineOrLabelFilter(stage)
 	})
 }
 

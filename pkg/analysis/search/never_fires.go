@@ -141,11 +141,8 @@ func labelSetOf(expr syntax.Expr) labelSet {
 			return set
 		}
 		setsLabels := slices.ContainsFunc(e.Query.Stages, func(stage syntax.Stage) bool {
-			switch stage.(type) {
-			case *syntax.LabelFormat, *syntax.Extract, *syntax.Drop, *syntax.Keep, *syntax.UnpackParser:
-				return true
-			}
-			return false
+			_, unpacks := stage.(*syntax.UnpackParser)
+			return unpacks || syntax.ChangesLabels(stage)
 		})
 		for _, m := range e.Query.Matchers {
 			isUnwrapped := e.Unwrap != nil && e.Unwrap.Label == m.Name
@@ -159,12 +156,10 @@ func labelSetOf(expr syntax.Expr) labelSet {
 		set.isUnparsed = true
 		for _, stage := range e.Query.Stages {
 			switch stage.(type) {
-			case *syntax.LineFilter, *syntax.LabelFilterStage:
-				continue
 			case *syntax.JSONParser, *syntax.LogfmtParser:
 				set.isParsed = !setsLabels && e.Unwrap == nil
 			}
-			set.isUnparsed = false
+			set.isUnparsed = set.isUnparsed && syntax.IsFilter(stage) && !syntax.IsAddition(stage)
 		}
 	case *syntax.VectorAggregation:
 		if e.Param != nil || e.Op == syntax.OpSort || e.Op == syntax.OpSortDesc {

@@ -12,7 +12,6 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -102,7 +101,7 @@ func (l *lookups) newestStored(query *syntax.LogQuery, limit int) engine.Streams
 			stages[i] = &syntax.Keep{Items: slices.Concat(keep.Items, needed)}
 		}
 	}
-	if at := slices.IndexFunc(stages, pipeline.WritesLine); at >= 0 {
+	if at := slices.IndexFunc(stages, syntax.WritesLine); at >= 0 {
 		save := &syntax.LabelFormat{Ops: []syntax.LabelFormatOp{{Name: storedLabel, Value: "{{__line__}}"}}}
 		stages = slices.Insert(stages, at, syntax.Stage(save))
 	}

@@ -183,11 +183,6 @@ func (c *call) entries(
 	return inOrder(streams, direction), err
 }
 
-func isStage[T syntax.Stage](s syntax.Stage) bool {
-	_, ok := s.(T)
-	return ok
-}
-
 // valueCount is the number of lines in which a label has a value.
 type valueCount struct {
 	value string

@@ -94,7 +94,7 @@ func isFiltered(query *syntax.LogQuery, r *logdiff.Row) bool {
 	for _, stage := range query.Stages {
 		if s, ok := stage.(*syntax.Search); ok {
 			conditions += len(s.Conjuncts())
-		} else if isFilter(stage) {
+		} else if syntax.IsLineOrLabelFilter(stage) {
 			return true
 		}
 	}

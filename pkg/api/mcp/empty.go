@@ -39,7 +39,7 @@ func (c *call) explainEmpty(ctx context.Context, expr syntax.Expr) error {
 func (c *call) explainQuery(ctx context.Context, query *syntax.LogQuery) error {
 	query = &syntax.LogQuery{Matchers: search.Focus(query, serviceLabel), Stages: query.Stages}
 	for n := range len(query.Stages) + 1 {
-		if n > 0 && !isFilter(query.Stages[n-1]) {
+		if n > 0 && !syntax.IsLineOrLabelFilter(query.Stages[n-1]) {
 			continue
 		}
 		found, err := c.entries(ctx, &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages[:n]}, c.span,
@@ -56,10 +56,6 @@ func (c *call) explainQuery(ctx context.Context, query *syntax.LogQuery) error {
 		}
 	}
 	return nil
-}
-
-func isFilter(s syntax.Stage) bool {
-	return isStage[*syntax.LineFilter](s) || isStage[*syntax.LabelFilterStage](s) || isStage[*syntax.Search](s)
 }
 
 // explainSelector names the first matcher that no stream satisfies, of the streams that those before it select.

@@ -67,7 +67,11 @@ func (c *call) fields(ctx context.Context) error {
 // focus returns a selector in place of a search that names nothing but labels, if some streams have them. Only a
 // selector has a catalogue of fields.
 func (c *call) focus(ctx context.Context, query *syntax.LogQuery) (*syntax.LogQuery, error) {
-	if len(query.Stages) != 1 || !isStage[*syntax.Search](query.Stages[0]) {
+	if len(query.Stages) != 1 {
+		return query, nil
+	}
+	terms, ok := query.Stages[0].(*syntax.Search)
+	if !ok {
 		return query, nil
 	}
 	names, err := c.deps.Querier.LabelNames(ctx, querier.LabelRequest{Matchers: query.Matchers, Interval: c.span})
@@ -76,7 +80,7 @@ func (c *call) focus(ctx context.Context, query *syntax.LogQuery) (*syntax.LogQu
 	}
 
 	focused := &syntax.LogQuery{Matchers: search.Focus(query, names...)}
-	if len(focused.Matchers)-len(query.Matchers) < len(query.Stages[0].(*syntax.Search).Conjuncts()) {
+	if len(focused.Matchers)-len(query.Matchers) < len(terms.Conjuncts()) {
 		focused.Stages = query.Stages
 	}
 	found, err := c.entries(ctx, focused, c.span, model.Backward, 1)

@@ -34,17 +34,14 @@ func filterQuery(sel logql.Selection) string {
 		return ""
 	}
 	filters := 0
-stages:
 	for i, stage := range sel.Stages {
 		if strings.Contains(stage.String(), model.TenantLabel) {
 			break // Only the caller's streams have this label.
 		}
-		switch stage.(type) {
-		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search:
+		if _, extracts := stage.(*syntax.Extract); syntax.IsLineOrLabelFilter(stage) {
 			filters = i + 1
-		case *syntax.JSONParser, *syntax.LogfmtParser, *syntax.RegexpParser, *syntax.PatternParser, *syntax.Extract:
-		default:
-			break stages // A template may depend on the clock.
+		} else if !extracts && !syntax.OnlyParses(stage) {
+			break // A template may depend on the clock.
 		}
 	}
 	if filters == 0 {

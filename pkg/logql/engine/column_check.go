@@ -33,10 +33,11 @@ const checkedChunks = 16
 
 // FiltersLinesAndParses reports whether a part has a line filter, and a parser whose fields skip indexes store.
 func FiltersLinesAndParses(part *syntax.LogQuery) bool {
-	return slices.ContainsFunc(part.Stages, isLineFilter) && len(storedParsers(part)) > 0
+	return slices.ContainsFunc(part.Stages, filtersByText) && len(storedParsers(part)) > 0
 }
 
-func isLineFilter(st syntax.Stage) bool {
+// filtersByText leaves out searches, which syntax.IsLineFilter counts: only the texts of a filter can be looked for.
+func filtersByText(st syntax.Stage) bool {
 	_, ok := st.(*syntax.LineFilter)
 	return ok
 }
@@ -90,7 +91,7 @@ func (e *evaluation) checkPart(ctx context.Context, plan *rangePlan) (field Fiel
 	rest := *plan.agg
 	rest.Query = &syntax.LogQuery{
 		Matchers: written.Matchers,
-		Stages:   slices.DeleteFunc(slices.Clone(written.Stages), isLineFilter),
+		Stages:   slices.DeleteFunc(slices.Clone(written.Stages), filtersByText),
 	}
 	restPlan, err := newRangePlan(&rest, plan.pushdown, e.req.Levels)
 	if err != nil {
@@ -153,7 +154,7 @@ func sampleChunks(streams []*stream) []sampledChunk {
 
 // lookIn looks for the text of a part's first line filter in the columns of a block. A whole value is preferred.
 func (v *FieldValue) lookIn(b *skipindex.Block, st *stream, part *syntax.LogQuery) {
-	filter := part.Stages[slices.IndexFunc(part.Stages, isLineFilter)].(*syntax.LineFilter)
+	filter := part.Stages[slices.IndexFunc(part.Stages, filtersByText)].(*syntax.LineFilter)
 	match := filter.Alternatives[0]
 	if filter.Op != syntax.LineContains || len(filter.Alternatives) > 1 || match.IP || match.Text == "" {
 		return

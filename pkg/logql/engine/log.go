@@ -215,13 +215,7 @@ func (q *query) tryLog(ctx context.Context, expr *syntax.LogQuery, req *LogReque
 
 // filters reports whether some stage may drop lines.
 func filters(stages []syntax.Stage) bool {
-	return slices.ContainsFunc(pipeline.Effective(stages), func(s syntax.Stage) bool {
-		switch s.(type) {
-		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.LabelSearch:
-			return true
-		}
-		return false
-	})
+	return slices.ContainsFunc(pipeline.Effective(stages), syntax.DropsEntries)
 }
 
 // edgesOf returns the best and the worst time of a span.

@@ -71,7 +71,7 @@ func pushdownOf(e *syntax.VectorAggregation, counted bool) pushdown {
 		return pushdown{placement: mergedInScan, group: group}
 	}
 	// Statistics and columns may answer other range aggregations, whose series are mostly those of their streams.
-	readsLines := inner.Unwrap != nil || slices.ContainsFunc(inner.Query.Stages, pipeline.Parses)
+	readsLines := inner.Unwrap != nil || slices.ContainsFunc(inner.Query.Stages, syntax.Parses)
 	if readsLines && !group.Without {
 		return pushdown{placement: nestedInScan, group: group, outer: e.Op}
 	}
@@ -269,9 +269,5 @@ func keepingStreamLabels(e syntax.SampleExpr) *syntax.RangeAggregation {
 
 // rewrites reports whether a stage may change labels that an entry has.
 func rewrites(s syntax.Stage) bool {
-	switch s.(type) {
-	case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.LineFormat, *syntax.Decolorize:
-		return false
-	}
-	return true
+	return !syntax.IsLineOrLabelFilter(s) && !syntax.OnlyWritesLine(s)
 }

@@ -22,7 +22,6 @@ func boundsGuards(stages []syntax.Stage) (guards []boundsGuard) {
 	var parsers []syntax.Stage
 	for _, st := range stages {
 		switch st := st.(type) {
-		case *syntax.LineFilter, *syntax.Search, *syntax.Drop, *syntax.Keep:
 		case *syntax.JSONParser, *syntax.LogfmtParser:
 			parsers = append(parsers, st)
 		case *syntax.LabelFilterStage:
@@ -30,7 +29,9 @@ func boundsGuards(stages []syntax.Stage) (guards []boundsGuard) {
 				guards = append(guards, g)
 			}
 		default:
-			return guards
+			if !syntax.IsLineFilter(st) && !syntax.SelectsLabels(st) {
+				return guards
+			}
 		}
 	}
 	return guards
@@ -64,7 +65,7 @@ func comparisonGuard(f *syntax.NumberFilter, parsers []syntax.Stage) boundsGuard
 	}
 	var fields []*storedField
 	for _, st := range parsers {
-		if named := extractions(st); len(named) == 0 || extracts(named, f.Name) {
+		if named := syntax.ExtractionsOf(st); len(named) == 0 || extracts(named, f.Name) {
 			fields = append(fields, storedFieldOf(st, f.Name))
 		}
 	}

@@ -45,10 +45,10 @@ func (c *copiedFields) add(label string, stages []syntax.Stage) bool {
 	isOtherField := func(e syntax.Extraction) bool { return e.Name == label && e.Expression != label }
 	more := *c
 	for _, st := range stages {
-		if writesLine(st) || changes(st, label) || slices.ContainsFunc(extractions(st), isOtherField) {
+		if syntax.WritesLine(st) || changes(st, label) || slices.ContainsFunc(syntax.ExtractionsOf(st), isOtherField) {
 			return false
 		}
-		if names := namedFields(st); !parses(st) || (names != nil && !slices.Contains(names, label)) {
+		if names := namedFields(st); !syntax.Parses(st) || (names != nil && !slices.Contains(names, label)) {
 			continue
 		}
 		parser := skipindex.JSON

@@ -19,7 +19,7 @@ type storedField struct {
 // storedFieldOf returns the field that yields a parser's values for a label, or its problems. It returns nil if skip
 // indexes have no such field.
 func storedFieldOf(st syntax.Stage, label string) *storedField {
-	list := extractions(st)
+	list := syntax.ExtractionsOf(st)
 	f := &storedField{FieldName: skipindex.FieldName{Name: label}}
 	switch st := st.(type) {
 	case *syntax.JSONParser:

@@ -121,9 +121,9 @@ func (c *Columnar) parsesAllItSelects() bool {
 		_, ok := st.(*syntax.Extract)
 		return ok
 	}
-	behind := skipStages(skipStages(c.hints.stages, isLineFilter), func(st syntax.Stage) bool {
+	behind := skipStages(skipStages(c.hints.stages, syntax.IsLineFilter), func(st syntax.Stage) bool {
 		_, drops := st.(*syntax.Drop)
-		return drops || parses(st) || isExtract(st)
+		return drops || syntax.Parses(st) || isExtract(st)
 	})
 	return len(c.from.guards) == 0 && !slices.ContainsFunc(behind, isExtract)
 }

@@ -6,15 +6,6 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-// removesLabels reports whether the stage can remove labels; what a template leaves empty is removed, too.
-func removesLabels(st syntax.Stage) bool {
-	switch st.(type) {
-	case *syntax.Drop, *syntax.Keep, *syntax.LabelFormat:
-		return true
-	}
-	return false
-}
-
 type boundItem struct {
 	slot  *slot
 	match valueMatcher

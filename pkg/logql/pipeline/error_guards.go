@@ -63,7 +63,7 @@ func ErrorGuards(stages []syntax.Stage) map[int][]syntax.Stage {
 // changesFilteredLabels reports whether a guard behind a stage may see other labels than the filters saw. A parser that
 // directly follows another one only supplies labels for the filters behind both.
 func changesFilteredLabels(previous, st syntax.Stage) bool {
-	return removesLabels(st) || parses(st) && !parses(previous)
+	return syntax.RemovesLabels(st) || syntax.Parses(st) && !syntax.Parses(previous)
 }
 
 // harm says when the failure of a stage may let a line pass a filter. The zero value is a harmless failure.
@@ -139,17 +139,17 @@ func (in *filterInputs) before(st syntax.Stage) *harm {
 			}
 		}
 	}
-	if parses(st) {
+	if syntax.Parses(st) {
 		h = in.beforeParser(st)
 	}
-	if !canFail(st) {
+	if !syntax.CanFail(st) {
 		return nil
 	}
 	return &h
 }
 
 func (in *filterInputs) beforeParser(st syntax.Stage) harm {
-	h := harm{always: in.allLabels || in.line && writesLine(st)}
+	h := harm{always: in.allLabels || in.line && syntax.WritesLine(st)}
 	in.line = in.line || in.allLabels
 	for _, name := range slices.Sorted(maps.Keys(in.labels)) {
 		if !maySupply(st, name) {
@@ -202,13 +202,9 @@ func (in *filterInputs) addTemplate(text string) {
 // maySupply reports whether a parser may extract a label.
 func maySupply(parser syntax.Stage, label string) bool {
 	names := []string{label, strings.TrimSuffix(label, extractedSuffix)}
-	var extractions []syntax.Extraction
+	extractions := syntax.ExtractionsOf(parser)
 	pattern := ""
 	switch parser := parser.(type) {
-	case *syntax.JSONParser:
-		extractions = parser.Extractions
-	case *syntax.LogfmtParser:
-		extractions = parser.Extractions
 	case *syntax.RegexpParser:
 		pattern = parser.Pattern
 	case *syntax.PatternParser:

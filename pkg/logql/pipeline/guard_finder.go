@@ -43,7 +43,7 @@ func (f *guardFinder) visit(st syntax.Stage) {
 	case *syntax.JSONParser, *syntax.LogfmtParser, *syntax.UnpackParser:
 		f.line.unescape()
 		f.parsed, f.fields = true, f.line
-		f.line.written = f.line.written || writesLine(st)
+		f.line.written = f.line.written || syntax.WritesLine(st)
 	case *syntax.PatternParser, *syntax.RegexpParser:
 		f.parsed, f.delimited, f.fields = true, false, f.line
 	case *syntax.LineFormat:

@@ -151,12 +151,12 @@ func labelsKeptBy(g *syntax.Grouping) []string {
 }
 
 func labelsReadByStage(st syntax.Stage) (names []string) {
-	switch st := st.(type) {
-	case *syntax.Search, *syntax.LabelSearch, *syntax.Extract:
+	if syntax.IsAddition(st) {
 		// Loki has no searches, so there is no answer to match.
 		return append(labelsSearchedBy(st).names, logline.DetectedLevel)
-	case *syntax.Keep:
-		for _, item := range st.Items {
+	}
+	if keep, ok := st.(*syntax.Keep); ok {
+		for _, item := range keep.Items {
 			names = append(names, item.Name)
 		}
 		return names

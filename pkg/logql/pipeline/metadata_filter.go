@@ -39,8 +39,8 @@ type MetadataFilter struct {
 
 // NewMetadataFilter returns nil if the pipeline does not begin with label filters, apart from line filters.
 func (p *Pipeline) NewMetadataFilter() *MetadataFilter {
-	stages := skipStages(p.written, isLineFilter)
-	stages = stages[:len(stages)-len(skipStages(stages, isLabelFilter))]
+	stages := skipStages(p.written, syntax.IsLineFilter)
+	stages = stages[:len(stages)-len(skipStages(stages, syntax.IsLabelFilter))]
 	if len(stages) == 0 {
 		return nil
 	}

@@ -33,35 +33,17 @@ func hoist(stages []syntax.Stage) []syntax.Stage {
 	out := make([]syntax.Stage, 0, len(stages))
 	front := 0
 	for _, st := range stages {
-		if isLineFilter(st) {
+		if syntax.IsLineFilter(st) {
 			out = slices.Insert(out, front, st)
 			front++
 			continue
 		}
 		out = append(out, st)
-		if writesLine(st) {
+		if syntax.WritesLine(st) {
 			front = len(out)
 		}
 	}
 	return out
-}
-
-// writesLine reports whether the stage may leave another line than it was given.
-func writesLine(st syntax.Stage) bool {
-	switch st.(type) {
-	case *syntax.LineFormat, *syntax.UnpackParser, *syntax.Decolorize:
-		return true
-	}
-	return false
-}
-
-// parses reports whether the stage takes labels from the line.
-func parses(st syntax.Stage) bool {
-	switch st.(type) {
-	case *syntax.JSONParser, *syntax.LogfmtParser, *syntax.RegexpParser, *syntax.PatternParser, *syntax.UnpackParser:
-		return true
-	}
-	return false
 }
 
 // dropLineWriters removes stages that only change the line where nothing reads it any more: of metric queries, only the
@@ -74,11 +56,8 @@ func dropLineWriters(stages []syntax.Stage, bytes, errors bool) []syntax.Stage {
 	out := make([]syntax.Stage, len(stages))
 	n := len(stages)
 	for _, st := range slices.Backward(stages) {
-		switch st.(type) {
-		case *syntax.LineFormat, *syntax.Decolorize:
-			if !read {
-				continue
-			}
+		if !read && syntax.OnlyWritesLine(st) {
+			continue
 		}
 		read = read || readsLine(st)
 		n--
@@ -90,8 +69,6 @@ func dropLineWriters(stages []syntax.Stage, bytes, errors bool) []syntax.Stage {
 // readsLine reports whether the stage reads the line.
 func readsLine(st syntax.Stage) bool {
 	switch st := st.(type) {
-	case *syntax.LineFilter, *syntax.LineFormat, *syntax.Decolorize, *syntax.Search:
-		return true
 	case *syntax.LabelSearch:
 		return st.OnlyStatement
 	case *syntax.Extract:
@@ -99,7 +76,7 @@ func readsLine(st syntax.Stage) bool {
 	case *syntax.LabelFormat:
 		return slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename && templatefunc.ReadsLine(op.Value) })
 	}
-	return parses(st)
+	return !syntax.SelectsLabels(st)
 }
 
 // removes reports whether the stage may remove the label.

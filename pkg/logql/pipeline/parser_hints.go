@@ -148,7 +148,7 @@ func stageNeeds(st syntax.Stage) (needs, error) {
 func (h *hints) forStage(i int) parserHints {
 	before, behind := h.stages[:i], h.stages[i+1:]
 	p := parserHints{
-		want: h.wanted(behind), try: trials(behind, h.behind), freed: slices.ContainsFunc(before, removesLabels),
+		want: h.wanted(behind), try: trials(behind, h.behind), freed: slices.ContainsFunc(before, syntax.RemovesLabels),
 		line: h.bytes || slices.ContainsFunc(behind, readsLine),
 	}
 	if h.knowsLabels() {
@@ -171,7 +171,7 @@ func (h *hints) needsNoLabel() bool { return h.knowsLabels() && len(h.required.n
 // them.
 func (h *hints) enough() int {
 	last := len(h.stages) - 1
-	for last > 0 && !parses(h.stages[last]) {
+	for last > 0 && !syntax.Parses(h.stages[last]) {
 		last--
 	}
 	for _, st := range h.stages[:max(0, last)] {

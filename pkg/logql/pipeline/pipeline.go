@@ -165,7 +165,7 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 			continue
 		}
 		var h parserHints
-		if _, isLabelFormat := st.(*syntax.LabelFormat); isLabelFormat || parses(st) {
+		if _, isLabelFormat := st.(*syntax.LabelFormat); isLabelFormat || syntax.Parses(st) {
 			h = hints.forStage(i)
 			h.stopsInValidJSON = original && hints.knowsLabels() && readsAllOfJSON(st)
 			p.stopsInValidJSON = p.stopsInValidJSON || h.stopsInValidJSON
@@ -177,7 +177,7 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 		if c == nil {
 			continue
 		}
-		original = original && !writesLine(st)
+		original = original && !syntax.WritesLine(st)
 		p.stages = append(p.stages, c)
 	}
 	p.leading.plan()

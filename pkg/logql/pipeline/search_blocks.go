@@ -21,7 +21,7 @@ type BlockFilter struct{ columns *Columnar }
 func NewBlockFilter(stages []syntax.Stage) (*BlockFilter, error) {
 	query := &syntax.LogQuery{}
 	for _, st := range stages {
-		if writesLine(st) {
+		if syntax.WritesLine(st) {
 			break
 		}
 		if _, ok := st.(*syntax.Search); ok {

@@ -40,7 +40,7 @@ func BuildIdentified(agg *syntax.RangeAggregation, by []string) (*Pipeline, erro
 		return nil, err
 	}
 	p.identified = true
-	if !slices.ContainsFunc(p.written, parses) {
+	if !slices.ContainsFunc(p.written, syntax.Parses) {
 		p.shape = noShape // The series then differ in their metadata, of which nearly each line has its own.
 	}
 	p.outerBy = slices.Compact(slices.Sorted(slices.Values(by)))

@@ -55,11 +55,5 @@ func (c *SharedStreams) For(p *Pipeline, stream labels.Labels, bind func(labels.
 // knowsItsLabels reports whether the required labels are all that the pipeline reads. Searches and extractions read
 // others, such as those that name the service.
 func (p *Pipeline) knowsItsLabels() bool {
-	return p.hints.bounded && !slices.ContainsFunc(p.written, func(st syntax.Stage) bool {
-		switch st.(type) {
-		case *syntax.Search, *syntax.LabelSearch, *syntax.Extract:
-			return true
-		}
-		return false
-	})
+	return p.hints.bounded && !slices.ContainsFunc(p.written, syntax.IsAddition)
 }

@@ -81,11 +81,8 @@ func newStream(p *Pipeline, stream labels.Labels) *Stream {
 // closed reports whether labels that neither the grouping nor a stage names cannot matter.
 func (p *Pipeline) closed() bool {
 	return !slices.ContainsFunc(p.written, func(st syntax.Stage) bool {
-		switch st.(type) {
-		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.Extract:
-			return false
-		}
-		return true
+		_, extracts := st.(*syntax.Extract)
+		return !extracts && !syntax.IsLineOrLabelFilter(st)
 	})
 }
 

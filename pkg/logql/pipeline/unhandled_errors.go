@@ -37,19 +37,6 @@ func firstUnhandled(stages []syntax.Stage) (first int, ok bool) {
 	return first, state == unhandledErrors
 }
 
-// canFail reports whether a stage is a parser or a template that may set the error of a line.
-func canFail(st syntax.Stage) bool {
-	switch st := st.(type) {
-	case *syntax.JSONParser, *syntax.UnpackParser, *syntax.LineFormat:
-		return true
-	case *syntax.LogfmtParser:
-		return st.Strict
-	case *syntax.LabelFormat:
-		return slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename })
-	}
-	return false
-}
-
 // afterFailure returns the state after a step that can fail.
 func (e errorState) afterFailure() errorState { return max(e, unhandledErrors) }
 
@@ -62,9 +49,6 @@ func (e errorState) afterLook() errorState {
 }
 
 func (e errorState) afterStage(st syntax.Stage) errorState {
-	if canFail(st) {
-		return e.afterReads(st).afterFailure()
-	}
 	switch st := st.(type) {
 	case *syntax.LabelFilterStage:
 		return e.afterFilter(st.Filter)
@@ -77,6 +61,9 @@ func (e errorState) afterStage(st syntax.Stage) errorState {
 				e = e.afterLook()
 			}
 		}
+	}
+	if syntax.CanFail(st) {
+		return e.afterReads(st).afterFailure()
 	}
 	return e
 }

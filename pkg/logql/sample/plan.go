@@ -152,14 +152,11 @@ func (p *Plan) measureRange(ctx context.Context, within model.Interval) (lines, 
 // regroups reports whether a stage may move lines to another group. Lines are counted after the stages but drawn before
 // them, so all lines of such a query get the same rate.
 func regroups(stage syntax.Stage) bool {
-	switch stage.(type) {
-	case *syntax.Keep:
+	if _, keeps := stage.(*syntax.Keep); keeps {
 		return true
-	case *syntax.LabelFormat, *syntax.Drop:
-		text := (&syntax.LogQuery{Stages: []syntax.Stage{stage}}).String()
-		return strings.Contains(text, serviceLabel) || strings.Contains(text, levelLabel)
 	}
-	return false
+	text := stage.String()
+	return syntax.RemovesLabels(stage) && (strings.Contains(text, serviceLabel) || strings.Contains(text, levelLabel))
 }
 
 // expected returns the size of the sample of some lines.

@@ -36,10 +36,10 @@ func (q *LogQuery) WithLabel(name, value string) *LogQuery {
 	return &LogQuery{Matchers: append(matchers, labels.MustNewMatcher(labels.MatchEqual, name, value)), Stages: q.Stages}
 }
 
-// Stage is one step of a pipeline.
+// Stage is one step of a pipeline. stages.go says what each kind may do.
 type Stage interface {
 	String() string
-	stage()
+	promises() promises
 }
 
 // LineFilterOp is the operator of a line filter.
@@ -258,19 +258,6 @@ func (*BinaryExpr) sampleExpr()        {}
 func (*Literal) sampleExpr()           {}
 func (*Call) sampleExpr()              {}
 func (*LabelReplace) sampleExpr()      {}
-
-func (*LineFilter) stage()       {}
-func (*LabelFilterStage) stage() {}
-func (*JSONParser) stage()       {}
-func (*LogfmtParser) stage()     {}
-func (*RegexpParser) stage()     {}
-func (*PatternParser) stage()    {}
-func (*UnpackParser) stage()     {}
-func (*LineFormat) stage()       {}
-func (*LabelFormat) stage()      {}
-func (*Decolorize) stage()       {}
-func (*Drop) stage()             {}
-func (*Keep) stage()             {}
 
 func (*StringFilter) labelFilter() {}
 func (*NumberFilter) labelFilter() {}

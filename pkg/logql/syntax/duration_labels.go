@@ -69,16 +69,12 @@ func setsByName(stage Stage, label string) bool {
 		return slices.ContainsFunc(stage.Ops, func(op LabelFormatOp) bool { return op.Name == label })
 	case *Extract:
 		return stage.Label == label && stage.Name != label // A table groups by a field under its own name.
-	case *JSONParser:
-		return slices.ContainsFunc(stage.Extractions, names)
-	case *LogfmtParser:
-		return slices.ContainsFunc(stage.Extractions, names)
 	case *RegexpParser:
 		return strings.Contains(stage.Pattern, "<"+label+">")
 	case *PatternParser:
 		return strings.Contains(stage.Pattern, "<"+label+">")
 	}
-	return false
+	return slices.ContainsFunc(ExtractionsOf(stage), names)
 }
 
 // Apply returns the stage that reads durations with these labels. It may change its argument.

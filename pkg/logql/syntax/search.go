@@ -123,10 +123,6 @@ func (s *Extract) ReadsStatement() bool {
 // MaxDigits is the number of significant digits that every float keeps.
 const MaxDigits = 15
 
-func (*Search) stage()      {}
-func (*Extract) stage()     {}
-func (*LabelSearch) stage() {}
-
 func (s *LabelSearch) String() string {
 	if s.OnlyStatement {
 		return (&Search{Search: s.Search}).String()
@@ -330,8 +326,7 @@ func SearchAddition(expr Expr) string {
 			return
 		}
 		for _, stage := range q.Stages {
-			switch stage.(type) {
-			case *Search, *LabelSearch, *Extract:
+			if IsAddition(stage) {
 				found = append(found, stage.String())
 			}
 		}

@@ -125,7 +125,7 @@ func (s *lineSource) filtered(names []string) *syntax.LogQuery {
 	if s.crossed != nil {
 		q.Stages = append(q.Stages, s.crossed)
 	}
-	keepsStreamLabels := !slices.ContainsFunc(q.Stages, rewritesLabels)
+	keepsStreamLabels := !slices.ContainsFunc(q.Stages, syntax.ChangesLabels)
 	keys := s.selected.sortedKeys()
 	var varying []string
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
@@ -169,14 +169,6 @@ func anyOf(keys []labels.Labels, names []string) syntax.LabelFilter {
 		f = &syntax.AndFilter{Left: f, Right: equals(name, keys[0].Get(name))}
 	}
 	return f
-}
-
-func rewritesLabels(s syntax.Stage) bool {
-	switch s.(type) {
-	case *syntax.LabelFormat, *syntax.Extract, *syntax.Drop, *syntax.Keep:
-		return true
-	}
-	return false
 }
 
 // valuesOrNone returns a matcher that spares the streams with other values of a label. A stream without the label may

@@ -73,10 +73,5 @@ func withoutLevelDuplicates(loki, logstore []item) []item {
 
 // mayEqualizeEntries reports whether different entries may look the same after a stage.
 func mayEqualizeEntries(stage syntax.Stage) bool {
-	switch stage.(type) {
-	case *syntax.LineFilter, *syntax.LabelFilterStage,
-		*syntax.JSONParser, *syntax.LogfmtParser, *syntax.RegexpParser, *syntax.PatternParser:
-		return false
-	}
-	return true
+	return !syntax.IsFilter(stage) && !syntax.OnlyParses(stage)
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -92,5 +91,5 @@ func withPrecedence(text string, names []string, template string) (expr syntax.E
 
 func setsLabels(stage syntax.Stage) bool {
 	_, formats := stage.(*syntax.LabelFormat)
-	return formats || pipeline.Parses(stage)
+	return formats || syntax.Parses(stage)
 }

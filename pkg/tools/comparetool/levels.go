@@ -114,11 +114,11 @@ func (j *judge) sampleOf(ctx context.Context, tenant string, expr syntax.Expr) (
 func lineFiltersOf(q *syntax.LogQuery) *syntax.LogQuery {
 	plain := &syntax.LogQuery{Matchers: q.Matchers}
 	for _, stage := range q.Stages {
-		switch stage.(type) {
-		case *syntax.LineFilter:
+		if syntax.WritesLine(stage) {
+			break
+		}
+		if _, ok := stage.(*syntax.LineFilter); ok {
 			plain.Stages = append(plain.Stages, stage)
-		case *syntax.LineFormat, *syntax.UnpackParser, *syntax.Decolorize:
-			return plain
 		}
 	}
 	return plain
