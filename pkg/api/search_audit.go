@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/analysis/search"
+	"logstore/pkg/analysis/audit"
 	"logstore/pkg/auth"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model/tenant"
@@ -29,14 +29,14 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	p := a.params(r)
-	if rule.Range = p.interval(search.ReplayedTime); p.err != nil {
+	if rule.Range = p.interval(audit.ReplayedTime); p.err != nil {
 		return p.err
 	}
 
-	var out search.Audit
+	var out audit.Report
 	r, warnings := withWarnings(r)
 	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-		out, err = search.AuditRule(ctx, a.deps.Querier, rule, time.Unix(0, p.now))
+		out, err = audit.Check(ctx, a.deps.Querier, rule, time.Unix(0, p.now))
 		return refusedAsBadRequest(err)
 	})
 	if err != nil {
@@ -47,7 +47,7 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 		out.Unchecked = cmp.Or(out.Unchecked, strings.Join(incomplete, "; "))
 		out.Warnings = out.Warnings[:0]
 		out.Summary, out.Firings, out.Replayed = "", out.Firings[:0], nil
-		if warning := search.NeverFires(expr); warning != "" {
+		if warning := audit.NeverFires(expr); warning != "" {
 			out.Warnings = append(out.Warnings, warning)
 		}
 	}
@@ -56,22 +56,22 @@ func (a *API) searchAudit(w http.ResponseWriter, r *http.Request) error {
 }
 
 // auditedRule returns the rule with an expression. The parameter group has its other settings.
-func (a *API) auditedRule(r *http.Request, expr string) (search.AuditedRule, error) {
+func (a *API) auditedRule(r *http.Request, expr string) (audit.Rule, error) {
 	text := []byte(cmp.Or(r.Form.Get("group"), "rules: [{}]"))
 	if err := takeDecoding(r, text); err != nil {
-		return search.AuditedRule{}, err
+		return audit.Rule{}, err
 	}
 	group, err := rules.DecodeGroup(text)
 	if err != nil {
-		return search.AuditedRule{}, badRequest("invalid parameter group: %v", err)
+		return audit.Rule{}, badRequest("invalid parameter group: %v", err)
 	}
 	if len(group.Rules) != 1 {
-		return search.AuditedRule{}, badRequest("invalid parameter group: %d rules instead of one", len(group.Rules))
+		return audit.Rule{}, badRequest("invalid parameter group: %d rules instead of one", len(group.Rules))
 	}
 	group.Rules[0].Expr = expr
 	ids, err := tenant.IDs(r.Context())
 	if err != nil {
-		return search.AuditedRule{}, err
+		return audit.Rule{}, err
 	}
 	// Templates can take much time and memory, so only those who may store them can have them run.
 	user, policy := auth.From(r.Context()), labelpolicy.From(r.Context())
@@ -84,5 +84,5 @@ func (a *API) auditedRule(r *http.Request, expr string) (search.AuditedRule, err
 	if a.deps.Ruler != nil {
 		options = a.deps.Ruler.Options(ids[0])
 	}
-	return search.AuditedRule{Group: group, Options: options}, nil
+	return audit.Rule{Group: group, Options: options}, nil
 }

@@ -100,7 +100,7 @@ func (a *adviser) advisePart(p part, taken ...string) {
 	a.checkFields(&p, taken)
 	a.checkBareNames(&p)
 	nodes := a.search.Nodes
-	lines := a.query(typed(a.search, nodes)...)
+	lines := a.query(a.search.Texts(nodes)...)
 	for i := range p.pipes.Columns {
 		if condition := p.pipes.Columns[i].If; condition != nil {
 			a.adviseNodes(slices.Concat(nodes, condition))
@@ -165,7 +165,7 @@ func (a *adviser) explainNothing() {
 	}
 
 	nodes := a.search.Nodes
-	terms := typed(a.search, nodes)
+	terms := a.search.Texts(nodes)
 	i := 0
 	for i+1 < len(nodes) && a.finds(terms[:i+1]...) {
 		i++
@@ -221,7 +221,7 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 			a.suggest(t.NameSpan, "level")
 		}
 		return "It is read as the field status. For the level of a line, write " + level + "." +
-			someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
+			SomeValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
 	case !works(name + ":*"):
 		return a.explainName(t, works)
 	case test.Bounds != nil:
@@ -235,7 +235,7 @@ func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others 
 		part := "*" + strings.Join(strings.Fields(strings.ReplaceAll(test.Text, "*", " ")), "*") + "*"
 		if works(name + ":" + part) {
 			a.suggest(test.Span, part)
-			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
+			return reading + SomeValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
 		}
 	}
 	hidden := (&check{adviser: a, term: t, test: test}).hiddenTerm()
@@ -268,7 +268,7 @@ func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) strin
 	whole := searchexpr.Span{From: t.NameSpan.From, To: t.Tests[0].To}
 	if phrase := searchexpr.Phrase(a.text(whole)); whole != t.NameSpan && works(phrase) {
 		a.suggest(whole, phrase)
-	} else if near := nearest(t.Typed, a.names()); near != "" {
+	} else if near := Closest(t.Typed, a.names()); near != "" {
 		a.suggest(t.NameSpan, searchexpr.Quote(near))
 	}
 	return reading
@@ -276,15 +276,15 @@ func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) strin
 
 // nameValues suggests the value that a test may have meant, or else returns a sentence with some values.
 func (a *adviser) nameValues(test *searchexpr.Test, values []string) string {
-	if near := nearest(test.Text, values); near != "" && isText(test) {
+	if near := Closest(test.Text, values); near != "" && isText(test) {
 		a.suggest(test.Span, searchexpr.Quote(near))
 		return ""
 	}
-	return someValues(values)
+	return SomeValues(values)
 }
 
-// someValues returns a sentence with a few values, preferably those that need not be cut.
-func someValues(values []string) string {
+// SomeValues returns a sentence with a few values, preferably those that need not be cut.
+func SomeValues(values []string) string {
 	const width = 40
 	if len(values) == 0 {
 		return ""
@@ -299,8 +299,8 @@ func someValues(values []string) string {
 	return " Values include " + strings.Join(shown, ", ") + "."
 }
 
-// nearest returns a candidate that a text misspells, or else the shortest one that contains the text.
-func nearest(text string, candidates []string) string {
+// Closest returns a candidate that a text misspells, or else the shortest one that contains the text.
+func Closest(text string, candidates []string) string {
 	const shortest = 3
 	best := didyoumean.Nearest(text, candidates...)
 	if best != "" || len(text) < shortest {

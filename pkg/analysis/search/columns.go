@@ -77,7 +77,7 @@ func withExtract(query *syntax.LogQuery, x syntax.Extract, unit time.Duration) *
 		}
 		before := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages[:at]}
 		stated := syntax.DurationLabelsOf(before.Stages).Apply(&stage)
-		query = withStages(withStages(before, stated), query.Stages[at:]...)
+		query = syntax.WithStages(syntax.WithStages(before, stated), query.Stages[at:]...)
 	}
 	return query
 }

@@ -141,7 +141,7 @@ func describeSteps(pipes *searchexpr.Pipes) []DescribedStep {
 // sampledUnit returns the unit that a field has in the newest lines, or without such lines the unit of its name.
 func (a *Advice) sampledUnit(l *lookups, lines *syntax.LogQuery, field string) string {
 	if isDuration(field) {
-		return unitSeconds // A rule must mean the same when a service with another unit appears.
+		return UnitSeconds // A rule must mean the same when a service with another unit appears.
 	}
 	written := map[string]int{}
 	lines = withField(withField(lines, unitLabel, field, syntax.ToUnit), valueLabel, field, syntax.ToNumber, 1)

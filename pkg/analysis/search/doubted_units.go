@@ -28,7 +28,7 @@ func (q *Query) CheckUnits(ctx context.Context, store Querier, interval model.In
 
 // checkUnitsOfRule refuses a rule that depends on a unit that looks wrong.
 func (q *Query) checkUnitsOfRule(ctx context.Context, store Querier, interval model.Interval, rule syntax.Expr) error {
-	converts := slices.ContainsFunc(rangesIn(rule), func(r *syntax.RangeAggregation) bool {
+	converts := slices.ContainsFunc(syntax.RangesIn(rule), func(r *syntax.RangeAggregation) bool {
 		return slices.ContainsFunc(r.Query.Stages, func(stage syntax.Stage) bool {
 			x, ok := stage.(*syntax.Extract)
 			return ok && x.ReadsUnit()

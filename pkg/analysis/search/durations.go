@@ -137,7 +137,7 @@ func (c *durationCheck) addOtherUnits(look lookups, terms []string) {
 			continue
 		}
 		inUnit := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, unitLabel, symbol)}
-		c.addAll(look.newestStored(withStages(lines, &syntax.LabelFilterStage{Filter: inUnit}), 1))
+		c.addAll(look.newestStored(syntax.WithStages(lines, &syntax.LabelFilterStage{Filter: inUnit}), 1))
 	}
 }
 

@@ -134,7 +134,7 @@ func (a *adviser) suggestUnits(checks []*durationCheck) {
 func (a *adviser) suggestStage(stage string) {
 	moved := a.durationTerms()
 	if moved != nil {
-		stage += " | where " + conjunction(typed(a.parsed.search, moved))
+		stage += " | where " + conjunction(a.parsed.search.Texts(moved))
 	}
 	text := a.parsed.withStage(a.part, stage)
 	if text == "" {

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,7 +14,7 @@ import (
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier"
+	"logstore/pkg/model"
 )
 
 // A label filter keeps a line whose value it cannot read as a number, and gives it an error. Before pipes, guards make
@@ -28,14 +29,16 @@ func guardComparisons(query *syntax.LogQuery) *syntax.LogQuery {
 		switch f, _ := stage.(*syntax.LabelFilterStage); {
 		case !compares(stage) || filtersErrors(query.Stages[i:]):
 			out.Stages = append(out.Stages, stage)
-		case filtersIn[*syntax.OrFilter](f.Filter) == nil && !slices.ContainsFunc(query.Stages[i:], readsErrors):
-			out = withStages(engine.DropErrors(out), stage, labelIs(labels.MatchEqual, errorLabel, ""))
+		case syntax.FiltersIn[*syntax.OrFilter](f.Filter) == nil && !slices.ContainsFunc(query.Stages[i:], readsErrors):
+			out = syntax.WithStages(engine.DropErrors(out), stage, syntax.LabelIs(labels.MatchEqual, errorLabel, ""))
 		default: // A line with an error may still be wanted, so this slower guard lets no error arise.
 			out.Stages = append(out.Stages, &syntax.LabelFilterStage{Filter: onlyReadable(f.Filter)})
 		}
 	}
 	return out
 }
+
+const errorLabel = "__error__"
 
 const digits = `([0-9]+[.]?[0-9]*|[.][0-9]+)`
 
@@ -73,7 +76,7 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery, guarded bool) (notes
 			continue
 		}
 		before := queryOf(query.Matchers, nil, query.Stages[:i]...)
-		comparisons := filtersIn[*syntax.NumberFilter](filter.Filter)
+		comparisons := syntax.FiltersIn[*syntax.NumberFilter](filter.Filter)
 		if len(comparisons) > 1 && len(l.newest(failingAt(before, filter), 1)) == 0 { // One scan clears them all.
 			continue
 		}
@@ -81,7 +84,7 @@ func (l *lookups) failedComparisons(query *syntax.LogQuery, guarded bool) (notes
 			unreadable := failingAt(before, &syntax.LabelFilterStage{Filter: c})
 			sample := l.newest(unreadable, 1)
 			// The rest of the filter may decide without the comparison, and later stages may remove the lines.
-			selected := withStages(failingAt(unreadable, filter), query.Stages[i+1:]...)
+			selected := syntax.WithStages(failingAt(unreadable, filter), query.Stages[i+1:]...)
 			if len(sample) > 0 && len(l.newest(selected, 1)) > 0 {
 				notes = append(notes, comparisonNote(c, filter, sample[0].Labels.Get(c.Name), guarded))
 			}
@@ -123,7 +126,7 @@ func compares(stage syntax.Stage) bool { return syntax.IsLabelFilter(stage) && s
 // failingAt returns the query for those of some lines that a filter keeps with an error. A line has only its first
 // error, so the error of a parser would hide that of the filter.
 func failingAt(lines *syntax.LogQuery, filter syntax.Stage) *syntax.LogQuery {
-	return withStages(engine.DropErrors(lines), filter, labelIs(labels.MatchNotEqual, errorLabel, ""))
+	return syntax.WithStages(engine.DropErrors(lines), filter, syntax.LabelIs(labels.MatchNotEqual, errorLabel, ""))
 }
 
 // filtersErrors reports whether no line on which the first of some stages fails can pass the others.
@@ -134,20 +137,6 @@ func filtersErrors(stages []syntax.Stage) bool {
 		}
 	}
 	return false
-}
-
-// filtersIn returns the conditions of one type that a label filter combines.
-func filtersIn[T syntax.LabelFilter](filter syntax.LabelFilter) []T {
-	if f, ok := filter.(T); ok {
-		return []T{f}
-	}
-	switch f := filter.(type) {
-	case *syntax.AndFilter:
-		return append(filtersIn[T](f.Left), filtersIn[T](f.Right)...)
-	case *syntax.OrFilter:
-		return append(filtersIn[T](f.Left), filtersIn[T](f.Right)...)
-	}
-	return nil
 }
 
 func comparisonNote(c *syntax.NumberFilter, stage *syntax.LabelFilterStage, value string, guarded bool) string {
@@ -164,21 +153,16 @@ func comparisonNote(c *syntax.NumberFilter, stage *syntax.LabelFilterStage, valu
 		"with or without a unit%s.", term, truncate.Prefix(value, 40), effect, lead, skip)
 }
 
-// checkComparisons warns of the failed comparisons of a rule that drops their errors. Any other rule reports them
-// itself.
-func (a *auditor) checkComparisons(expr syntax.SampleExpr) {
-	var checked []string
-	for _, r := range rangesIn(expr) {
-		text := r.Query.String()
-		if pipeline.MayLeaveErrors(r.Query.Stages) || slices.Contains(checked, text) {
-			continue
+// CheckComparisons warns of the failed comparisons of a query that drops their errors. The rule of any other query
+// reports them itself.
+func CheckComparisons(
+	ctx context.Context, store Querier, interval model.Interval, query *syntax.LogQuery,
+) (Findings, error) {
+	a := newRuleCheck(ctx, store, interval)
+	if !pipeline.MayLeaveErrors(query.Stages) {
+		for _, note := range a.failedComparisons(query, false) {
+			a.warn("%s", note)
 		}
-		checked = append(checked, text)
-		a.ctx = querier.WithInternalQueries(a.user, text)
-		a.briefly("values that its comparisons cannot read", func() {
-			for _, note := range a.failedComparisons(r.Query, false) {
-				a.warn("%s", note)
-			}
-		})
 	}
+	return a.found, a.err
 }

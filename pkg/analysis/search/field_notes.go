@@ -71,7 +71,7 @@ func usesOf(p *part, taken []string) map[string]use {
 
 // checkFields looks at the newest lines that have each field of a part.
 func (a *adviser) checkFields(p *part, taken []string) {
-	terms := slices.Clip(typed(a.search, a.search.Nodes))
+	terms := slices.Clip(a.search.Texts(a.search.Nodes))
 	uses := usesOf(p, taken)
 	for _, field := range slices.Sorted(maps.Keys(uses)) {
 		name := searchexpr.NameOf(strings.TrimPrefix(field, "@"))
@@ -103,7 +103,7 @@ func (a *adviser) checkFields(p *part, taken []string) {
 // checkBareNames notes the name of a column that may be a grouping field without its by. The name of a field that the
 // aggregate uses is no such sign, as in max(took) took.
 func (a *adviser) checkBareNames(p *part) {
-	terms := slices.Clip(typed(a.search, a.search.Nodes))
+	terms := slices.Clip(a.search.Texts(a.search.Nodes))
 	for i := range p.pipes.Columns {
 		c := &p.pipes.Columns[i]
 		if c.BareName == (searchexpr.Span{}) || aggregateUses(c, c.Name) {
@@ -137,7 +137,7 @@ func (a *adviser) noteMissing(field string) {
 	a.note("None of these lines has the field %q.", field)
 	if ours := foreignNames[field]; ours != "" {
 		a.note("Did you mean %s?", ours)
-	} else if near := nearest(field, a.names()); near != "" && near != field {
+	} else if near := Closest(field, a.names()); near != "" && near != field {
 		a.note("Did you mean %q?", near)
 	}
 }

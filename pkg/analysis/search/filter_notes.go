@@ -16,7 +16,7 @@ import (
 // It reports false if they are known to leave no line.
 func (a *adviser) adviseFilters(filters []searchexpr.Filter) bool {
 	for _, f := range filters {
-		before := a.query(typed(a.search, a.search.Nodes)...)
+		before := a.query(a.search.Texts(a.search.Nodes)...)
 		stages, _ := a.parsed.stagesOf(f) // Parse has checked them.
 		a.selector = continued(before, stages)
 		if f.Where != nil {

@@ -85,10 +85,11 @@ func continued(lines *syntax.LogQuery, stages []syntax.Stage) string {
 	if last := len(lines.Stages) - 1; last >= 0 && stages != nil {
 		switch lines.Stages[last].(type) {
 		case *syntax.Drop, *syntax.Keep: // They would take a line filter with != for a matcher of their last label.
-			lines = withStages(lines, &syntax.LineFilter{Op: syntax.LineContains, Alternatives: []syntax.LineMatch{{}}})
+			anyLine := &syntax.LineFilter{Op: syntax.LineContains, Alternatives: []syntax.LineMatch{{}}}
+			lines = syntax.WithStages(lines, anyLine)
 		}
 	}
-	return withStages(lines, stages...).String()
+	return syntax.WithStages(lines, stages...).String()
 }
 
 // withStage returns the text of the query with one more stage, such as "| json", in a part. The stage follows the

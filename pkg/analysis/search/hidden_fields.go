@@ -1,6 +1,7 @@
 package search
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -28,7 +29,7 @@ func hiddenNote(label string) string {
 // query that tests the hidden field instead.
 func (l *lookups) hides(label string, filter syntax.Stage, inField *syntax.LogQuery) bool {
 	values := l.labelValues(label)
-	p, err := pipeline.Build([]syntax.Stage{filter, labelIs(labels.MatchEqual, errorLabel, "")})
+	p, err := pipeline.Build([]syntax.Stage{filter, syntax.LabelIs(labels.MatchEqual, errorLabel, "")})
 	if len(values) == 0 || err != nil {
 		return false
 	}
@@ -50,7 +51,7 @@ func (c *check) hiddenTerm() string {
 // meansHiddenField reports whether only a hidden field passes the test, whatever the sign of its term.
 func (c *check) meansHiddenField(look *lookups) bool {
 	alone, problem := searchexpr.Parse(c.alone(), 0)
-	canBeHidden := isField(c.term) || c.term.Kind == searchexpr.Severity
+	canBeHidden := c.term.IsField() || c.term.Kind == searchexpr.Severity
 	return canBeHidden && problem == nil &&
 		look.hides(c.term.Label, &syntax.Search{Search: alone}, look.query(append(c.others, c.hiddenTerm())...))
 }
@@ -64,16 +65,19 @@ func (c *check) checkHiddenField() {
 	}
 }
 
-// checkHiddenFields warns of the terms and label filters of a rule that are meant for a hidden field. matchers select
+// CheckHiddenFields warns of the terms and label filters of a rule that are meant for a hidden field. matchers select
 // the streams of the rule. Its other filters are left out, because their lines may be yet to come.
-func (a *auditor) checkHiddenFields(query *syntax.LogQuery, matchers []*labels.Matcher) {
+func CheckHiddenFields(
+	ctx context.Context, store Querier, interval model.Interval, query *syntax.LogQuery, matchers []*labels.Matcher,
+) (Findings, error) {
+	a := newRuleCheck(ctx, store, interval)
 	var before []syntax.Stage
 	linesFor := func(label string) *syntax.LogQuery {
 		isOfTerm := func(m *labels.Matcher) bool { return m.Name == label && !slices.Contains(query.Matchers, m) }
 		return queryOf(slices.DeleteFunc(slices.Clone(matchers), isOfTerm), nil, before...)
 	}
 	warnIf := func(isHidden bool, label string) {
-		field, by := fieldOf(linesFor(label), need{name: label})
+		field, by := linesFor(label).FieldOf(label)
 		if _, isSet := by.(*syntax.LabelFormat); isHidden && !isSet && field == label {
 			a.warn("No stream passes the filter on %s, but some lines would. %s", label, hiddenNote(label))
 		}
@@ -93,12 +97,13 @@ func (a *auditor) checkHiddenFields(query *syntax.LogQuery, matchers []*labels.M
 		if f, ok := stage.(*syntax.LabelFilterStage); ok {
 			eachComparison(f.Filter, func(label string, filter syntax.Stage) {
 				unhide := syntax.LabelFormatOp{Name: label, Value: label + hiddenSuffix, Rename: true}
-				inField := withStages(linesFor(label), &syntax.LabelFormat{Ops: []syntax.LabelFormatOp{unhide}}, filter,
-					labelIs(labels.MatchEqual, errorLabel, ""))
+				inField := syntax.WithStages(linesFor(label), &syntax.LabelFormat{Ops: []syntax.LabelFormatOp{unhide}},
+					filter, syntax.LabelIs(labels.MatchEqual, errorLabel, ""))
 				warnIf(a.within(linesFor(label)).hides(label, filter, inField), label)
 			})
 		}
 	}
+	return a.found, a.err
 }
 
 // eachComparison calls visit for the comparisons of a label filter with a value. A negated text loses its negation.

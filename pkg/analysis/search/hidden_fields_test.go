@@ -50,27 +50,6 @@ func TestNotesNameAHiddenField(t *testing.T) {
 	assert.Contains(t, s.advise("app:nginx -host:shop.*").Suggestions, "app:nginx -host_extracted:shop.*")
 }
 
-func TestAuditNamesAHiddenField(t *testing.T) {
-	s := behindLabels(t)
-	const nginx, all = `{app="nginx"} `, `{service_name=~".+"} `
-	for query, want := range map[string]bool{
-		nginx + `| json | host="shop.example"`:                                           true,
-		nginx + `|= "rare" | json | status>=500 and host!~"shop.*"`:                      true,
-		nginx + `| json | port>1000`:                                                     true,
-		nginx + `| __search__=~"? status>=500 host:shop.example"`:                        true,
-		all + `| __search__=~"? app:nginx -host:shop.*"`:                                 true,
-		nginx + `| json | host="web-1" | status>=500`:                                    false,
-		nginx + `| json | host!=""`:                                                      false,
-		nginx + `| json | host_extracted="shop.example"`:                                 false,
-		nginx + `| json | label_format host=host_extracted | host="shop.example"`:        false,
-		nginx + `| json | label_format host="{{.host_extracted}}" | host="shop.example"`: false,
-		all + `| __search__=~"? pod:api-1"`:                                              false,
-	} {
-		warnings := strings.Join(s.audit(query).Warnings, "\n")
-		assert.Equal(t, want, strings.Contains(warnings, "_extracted to use"), "%s: %s", query, warnings)
-	}
-}
-
 func TestWordsSkipWhatCarriersAdd(t *testing.T) {
 	for name, opts := range storages {
 		s := newStore(t, opts)

@@ -91,7 +91,7 @@ func (r *run) buckets(bins []bin, bounds []float64, unit string) Result {
 	}
 	bucket := syntax.Extract{Label: label, Name: r.pipes.Histogram, Convert: syntax.ToBucket, Args: lower}
 	lines := withExtract(r.lines, bucket, cmp.Or(timeUnits[unit], time.Second))
-	out.Columns[2].LogQL = engine.CountLines(withStages(lines, present(label)), r.window(), label).String()
+	out.Columns[2].LogQL = engine.CountLines(syntax.WithStages(lines, present(label)), r.window(), label).String()
 	return out
 }
 

@@ -49,7 +49,7 @@ func (q *Query) linesOf(selector string, nodes []*searchexpr.Node, more ...strin
 	}
 	if slices.ContainsFunc(query.Stages, isExtract) && !changesEntries(query) {
 		// The user's own extractions do count. A stage that changes no result tells them from those that follow.
-		query = withStages(query, &syntax.Drop{Items: []syntax.LabelItem{{Name: valueLabel}}})
+		query = syntax.WithStages(query, &syntax.Drop{Items: []syntax.LabelItem{{Name: valueLabel}}})
 	}
 
 	var terms []string
@@ -66,31 +66,21 @@ func (q *Query) linesOf(selector string, nodes []*searchexpr.Node, more ...strin
 
 // queryOf returns a query with terms after some stages. It is only fit for printing.
 func queryOf(matchers []*labels.Matcher, terms []string, stages ...syntax.Stage) *syntax.LogQuery {
-	if !slices.ContainsFunc(matchers, syntax.IsSelective) {
-		matchers = slices.Insert(matchers, 0, syntax.AllStreams())
-	}
-	query := &syntax.LogQuery{Matchers: matchers, Stages: stages}
+	query := syntax.QueryOf(matchers, stages...)
 	if terms == nil {
 		return query
 	}
 	search := &searchexpr.Search{Text: conjunction(terms)}
 	if changesEntries(query) {
-		return withStages(query, &syntax.LabelSearch{Search: search})
+		return syntax.WithStages(query, &syntax.LabelSearch{Search: search})
 	}
-	return withStages(query, &syntax.Search{Search: search})
-}
-
-func typed(search *searchexpr.Search, nodes []*searchexpr.Node) (out []string) {
-	for _, n := range nodes {
-		out = append(out, search.Text[n.From:n.To])
-	}
-	return out
+	return syntax.WithStages(query, &syntax.Search{Search: search})
 }
 
 // conjunction returns the search for some terms. It adds parentheses if neighbours would be read as one term.
 func conjunction(terms []string) string {
 	text := strings.Join(terms, " ")
-	if again, problem := searchexpr.Parse(text, 0); problem == nil && slices.Equal(typed(again, again.Nodes), terms) {
+	if again, problem := searchexpr.Parse(text, 0); problem == nil && slices.Equal(again.Texts(again.Nodes), terms) {
 		return text
 	}
 	return "(" + strings.Join(terms, ") (") + ")"

@@ -92,13 +92,13 @@ type firstLines struct {
 func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
 	const page = 100
 	limit := 1
-	query := l.query(typed(search, search.Nodes)...)
+	query := l.query(search.Texts(search.Nodes)...)
 	labelOf := map[searchexpr.Name]string{}
 	for n := range searchexpr.Leaves(search.Nodes...) {
-		if isField(n.Term) || n.Not {
+		if n.Term.IsField() || n.Not {
 			limit = page
 		}
-		if t := n.Term; isField(t) && labelOf[t.Name] == "" {
+		if t := n.Term; t.IsField() && labelOf[t.Name] == "" {
 			labelOf[t.Name] = "__value_" + strconv.Itoa(len(labelOf))
 			query = withField(query, labelOf[t.Name], t.Typed, "")
 		}
@@ -124,9 +124,6 @@ func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
 	}
 	return out
 }
-
-// isField reports whether a term, which may be nil, is about an ordinary field.
-func isField(t *searchexpr.Term) bool { return t != nil && t.Kind == searchexpr.Field && t.Typed != "" }
 
 // lineWith returns one of the newest lines of some terms that matches a regular expression, or "". As a line filter the
 // expression would run before the terms, and so on far more lines.

@@ -46,12 +46,12 @@ func MeaningOf(text, group string) (*Meaning, error) {
 		m.Unit = "" // A chart has no axis for dates.
 	}
 	var watched syntax.SampleExpr
-	watched, m.Op, m.Limit = conditionOf(expr)
+	watched, m.Op, m.Limit = ConditionOf(expr)
 	if r, ok := expr.(*syntax.RangeAggregation); ok && m.Form.When == whenNone {
 		// The rule's value is 1 where there are no lines, which a chart would show as their number.
 		watched, m.Op, m.Limit, group = binary(engine.CountLines(r.Query, r.Range), "or", vectorOf(0)), "<", 1, ""
 	}
-	m.ComparesCount = MeasureOf(withoutZeros(chain(watched, "and")[0])).isPlainCount()
+	m.ComparesCount = MeasureOf(WithoutZeros(chain(watched, "and")[0])).isPlainCount()
 	m.putInWords(chain(chain(watched, "and")[0], "or"))
 
 	if group != "" && !syntax.IsScalar(watched) {
@@ -78,7 +78,7 @@ var relations = map[string][2]string{
 
 // unitTexts has the name of each unit, and the template for an alert's value.
 var unitTexts = map[string][2]string{
-	unitSeconds:    {"seconds", "{{ humanizeDuration $value }}"},
+	UnitSeconds:    {"seconds", "{{ humanizeDuration $value }}"},
 	"milliseconds": {"ms", `{{ printf "%.1f" $value }} ms`},
 	"microseconds": {"µs", `{{ printf "%.1f" $value }} µs`},
 	"nanoseconds":  {"ns", `{{ printf "%.1f" $value }} ns`},
@@ -94,7 +94,7 @@ var exponents = map[string]string{"milliseconds": "e-3", "microseconds": "e-6", 
 // mayFireForNaN reports whether NaN can pass one of some comparisons.
 func mayFireForNaN(comparisons []syntax.SampleExpr) bool {
 	return slices.ContainsFunc(comparisons, func(comparison syntax.SampleExpr) bool {
-		_, op, _ := conditionOf(comparison)
+		_, op, _ := ConditionOf(comparison)
 		return op == "" || op == "!="
 	})
 }
@@ -127,11 +127,11 @@ func (m *Meaning) words() (unit, value, window, limit string) {
 func expectedOf(comparisons []syntax.SampleExpr) string {
 	var texts []string
 	for _, comparison := range comparisons {
-		value, op, number := conditionOf(comparison)
+		value, op, number := ConditionOf(comparison)
 		if op == "" {
 			return ""
 		}
-		m := Meaning{Measure: MeasureOf(withoutZeros(value)), Limit: number}
+		m := Meaning{Measure: MeasureOf(WithoutZeros(value)), Limit: number}
 		m.ComparesCount = m.isPlainCount()
 		_, _, _, limit := m.words()
 		texts = append(texts, strings.TrimSpace(m.Aggregate+" "+relations[op][1]+" "+limit))

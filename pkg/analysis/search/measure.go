@@ -137,7 +137,7 @@ func unwrapped(r *syntax.RangeAggregation) (field, unit string) {
 			}
 		}
 	}
-	converted := map[string]string{"bytes": UnitBytes, "duration": unitSeconds, "duration_seconds": unitSeconds}
+	converted := map[string]string{"bytes": UnitBytes, "duration": UnitSeconds, "duration_seconds": UnitSeconds}
 	return field, cmp.Or(converted[r.Unwrap.Conversion], unit)
 }
 
@@ -147,7 +147,7 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 		m.Counts = false
 		return m
 	}
-	if withoutZeros(e) != e && !m.Counts && !m.constant {
+	if WithoutZeros(e) != e && !m.Counts && !m.constant {
 		return m
 	}
 	if m.constant || syntax.IsScalar(e.Left) {
@@ -156,7 +156,7 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 	scales := (e.Op == "*" && (other.constant || other.Counts)) || (e.Op == "/" && syntax.IsScalar(e.Right))
 	m.Counts = m.Counts && (scales || (other.Counts && (e.Op == "+" || e.Op == "-")))
 	m.scaled = m.scaled || other.scaled || scales || m.Unit != other.Unit
-	if e.Op == "or" && withoutZeros(e) == e && !other.constant && m.Aggregate != other.Aggregate {
+	if e.Op == "or" && WithoutZeros(e) == e && !other.constant && m.Aggregate != other.Aggregate {
 		m.Aggregate = cmp.Or(m.Aggregate, "count") + " or " + cmp.Or(other.Aggregate, "count")
 	}
 	switch part, unit := shareIn(e); {
@@ -167,7 +167,7 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 	case e.ReturnBool, strings.ContainsAny(e.Op, "*/%^"), !other.constant && m.Unit != other.Unit:
 		m.Unit = ""
 	case e.Op == "-" && other.Unit == UnitTimestamp:
-		m.Unit = unitSeconds
+		m.Unit = UnitSeconds
 	}
 	return m
 }
@@ -181,8 +181,8 @@ func shareIn(expr syntax.Expr) (part syntax.SampleExpr, unit string) {
 	} else if isNumber(b, 100) {
 		part, unit = a, unitPercent
 	}
-	if countsPartOf(withoutZeros(part), all) {
-		return withoutZeros(part), unit
+	if countsPartOf(WithoutZeros(part), all) {
+		return WithoutZeros(part), unit
 	}
 	part, zeros := operands(part, "or")
 	if zero, same := operands(zeros, "*"); !isNumber(zero, 0) || same.String() != all.String() {
@@ -228,18 +228,9 @@ func isNumber(expr syntax.Expr, v float64) bool {
 	return ok && cmp.Compare(number.Value, v) == 0 // NaN equals NaN.
 }
 
-func rangesIn(expr syntax.Expr) (ranges []*syntax.RangeAggregation) {
-	syntax.Walk(expr, func(e syntax.Expr) {
-		if r, ok := e.(*syntax.RangeAggregation); ok {
-			ranges = append(ranges, r)
-		}
-	})
-	return ranges
-}
-
 // windowOf returns the window that all aggregations of an expression have, or "".
 func windowOf(expr syntax.Expr) string {
-	ranges := rangesIn(expr)
+	ranges := syntax.RangesIn(expr)
 	differs := func(r *syntax.RangeAggregation) bool { return r.Range != ranges[0].Range }
 	if ranges == nil || slices.ContainsFunc(ranges, differs) {
 		return ""

@@ -30,7 +30,7 @@ func (a *adviser) checkTerms() {
 	for i, n := range nodes {
 		a.checkServiceWord(n, services)
 
-		others := slices.Clip(slices.Delete(typed(a.search, nodes), i, i+1))
+		others := slices.Clip(slices.Delete(a.search.Texts(nodes), i, i+1))
 		leaves := distinctLeaves(n)
 		for _, leaf := range leaves {
 			t := leaf.Term
@@ -115,7 +115,7 @@ func (c *check) failing(more ...string) []string {
 
 func (c *check) run() {
 	found := len(c.first.lines) > 0
-	if c.test.Bounds != nil && isField(c.term) {
+	if c.test.Bounds != nil && c.term.IsField() {
 		c.checkNumbers()
 		if c.term.IsDuration() {
 			look := c.glance()
@@ -134,7 +134,7 @@ func (c *check) run() {
 	c.checkHiddenField()
 
 	isPort := c.term.Kind == searchexpr.Service && c.test.Number != nil
-	inLines := isField(c.term) && !c.first.labels[c.term.Typed]
+	inLines := c.term.IsField() && !c.first.labels[c.term.Typed]
 	hasOneValue := c.test.Op == ":" && (isText(c.test) || c.test.Number != nil) && len(c.test.Text) <= maxLooseText
 	if !hasOneValue || (!inLines && !isPort) {
 		return
@@ -258,7 +258,7 @@ func (c *check) checkLooseMatch() {
 	// The word lets Bloom filters rule out blocks, which an expression that ignores case does not.
 	terms := c.failing(searchexpr.Phrase(text), c.name()+"=~"+searchexpr.Phrase("(?i)"+loose))
 	if values := c.glance().sample(c.term.Typed, 1, terms...); len(values) > 0 {
-		c.note("The whole value of %s must match, and case matters.%s", c.name(), someValues(values))
+		c.note("The whole value of %s must match, and case matters.%s", c.name(), SomeValues(values))
 	}
 }
 
@@ -294,6 +294,6 @@ func (c *check) checkNumbers() {
 		}
 	}
 	if len(unread) > 0 {
-		c.note("Some values of %s are not read as numbers.%s", c.name(), someValues(unread))
+		c.note("Some values of %s are not read as numbers.%s", c.name(), SomeValues(unread))
 	}
 }

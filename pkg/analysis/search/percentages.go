@@ -74,6 +74,6 @@ func (a *adviser) exceedsFractions(pipes *searchexpr.Pipes, column int) bool {
 		field, nodes = pipes.Columns[i].Field, slices.Concat(nodes, pipes.Columns[i].If)
 	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), hasSubsearch)
-	terms := append(typed(a.search, nodes), searchexpr.Phrase(field)+":*")
+	terms := append(a.search.Texts(nodes), searchexpr.Phrase(field)+":*")
 	return percentName.MatchString(field) || slices.ContainsFunc(a.sample(field, sampleLines, terms...), isAboveOne)
 }

@@ -11,15 +11,18 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-func withStages(query *syntax.LogQuery, stages ...syntax.Stage) *syntax.LogQuery {
-	return &syntax.LogQuery{Matchers: query.Matchers, Stages: slices.Concat(query.Stages, stages)}
+// Where returns the query for those lines of a log query that match some terms of a search.
+func Where(query *syntax.LogQuery, terms ...string) (*syntax.LogQuery, error) {
+	l := lookups{selector: query.String()}
+	matching := l.query(terms...)
+	return matching, l.err
 }
 
 var anyError, _ = searchexpr.Parse("level>=error", 0)
 
 // Errors returns the query for those lines of a log query that every summary counts as errors.
 func Errors(query *syntax.LogQuery) *syntax.LogQuery {
-	return withStages(query, &syntax.Search{Search: anyError})
+	return syntax.WithStages(query, &syntax.Search{Search: anyError})
 }
 
 var belowError, _ = searchexpr.Parse("level<error", 0)
@@ -27,21 +30,21 @@ var belowError, _ = searchexpr.Parse("level<error", 0)
 // BelowError returns the query for those lines of a log query that have a lower level than error. A service with such
 // lines would mark its errors, too, so that a count of 0 errors can be trusted.
 func BelowError(query *syntax.LogQuery) *syntax.LogQuery {
-	return withStages(query, &syntax.Search{Search: belowError})
+	return syntax.WithStages(query, &syntax.Search{Search: belowError})
 }
 
 // Requests returns the query for those lines of a log query in which a request is recognised.
 func Requests(query *syntax.LogQuery) *syntax.LogQuery {
 	const label = "__status__"
 	status := &syntax.Extract{Label: label, Name: logline.Status.String(), Request: true}
-	return withStages(query, status, present(label))
+	return syntax.WithStages(query, status, present(label))
 }
 
 // Field returns a log query in whose lines a label has the value of a name of a search, and that label. The query keeps
 // the lines that lack the name.
 func Field(query *syntax.LogQuery, name string) (extended *syntax.LogQuery, label string) {
 	label = labelOf(name)
-	return withStages(query, withField(&syntax.LogQuery{}, label, name, "").Stages...), label
+	return syntax.WithStages(query, withField(&syntax.LogQuery{}, label, name, "").Stages...), label
 }
 
 func labelOf(name string) string {

@@ -84,7 +84,7 @@ func (r *run) listOf(sub *searchexpr.Subsearch) ([]string, error) {
 	if len(noIDs) > 0 {
 		r.advice.note(fmt.Sprintf("*:in(…) only looks for IDs, so it skipped %s.%s To match such values, replace * "+
 			"with a field name.",
-			english.Plural(len(noIDs), "other value"), someValues(slices.Sorted(maps.Keys(noIDs)))))
+			english.Plural(len(noIDs), "other value"), SomeValues(slices.Sorted(maps.Keys(noIDs)))))
 	}
 	return slices.Sorted(maps.Keys(distinct)), nil
 }

@@ -248,7 +248,7 @@ func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, err
 		scale = scaleOf(field)
 	}
 	isTime, isSize := c.Bound.Unit == searchexpr.Duration, c.Bound.Unit == searchexpr.Size
-	isConverted := r.converted && isDuration(field) && unit == unitSeconds
+	isConverted := r.converted && isDuration(field) && unit == UnitSeconds
 	switch {
 	case c.Bound.Unit == searchexpr.Plain && c.Bound.Value != 0 && isConverted:
 		// One line in another unit changes the column to seconds, and with it the meaning of the number.
@@ -257,7 +257,7 @@ func (r *run) testOf(c *searchexpr.Comparison, unit string) (func(Row) bool, err
 			fmt.Sprintf("write %sms or %[1]ss", c.Text))
 	case c.Bound.Unit == searchexpr.Plain:
 		const unlikelySeconds = 30
-		if isDuration(field) && unit == unitSeconds && c.Bound.Value >= unlikelySeconds {
+		if isDuration(field) && unit == UnitSeconds && c.Bound.Value >= unlikelySeconds {
 			r.advice.note(fmt.Sprintf("In %s, the number means seconds, because that is the column's unit. "+
 				"For milliseconds, write %sms.", r.parsed.text(c.Span), c.Text))
 		}

@@ -96,7 +96,7 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 	}
 
 	// A metric query keeps the layout and the comments that its author gave it.
-	_, op, limit := conditionOf(expr)
+	_, op, limit := ConditionOf(expr)
 	m, err := MeaningOf(spelled(expr, stored, f.Query, fmt.Sprint(f.Query, " ", op, " ", decimal(limit))), "")
 	if err != nil {
 		return nil, err
@@ -113,9 +113,9 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 // rule, but that rule with another threshold or window.
 func readsSameLines(expr syntax.Expr, stored string) bool {
 	old, _ := syntax.Parse(stored)
-	return !slices.ContainsFunc(rangesIn(expr), func(r *syntax.RangeAggregation) bool {
+	return !slices.ContainsFunc(syntax.RangesIn(expr), func(r *syntax.RangeAggregation) bool {
 		isSame := func(other *syntax.RangeAggregation) bool { return other.Query.String() == r.Query.String() }
-		return !slices.ContainsFunc(rangesIn(old), isSame)
+		return !slices.ContainsFunc(syntax.RangesIn(old), isSame)
 	})
 }
 
@@ -243,7 +243,7 @@ func (f *RuleForm) applyTo(value syntax.SampleExpr) (syntax.SampleExpr, error) {
 	case whenAny:
 		return value, nil
 	case whenNone, whenSilent:
-		return f.absenceOf(rangesIn(value), m.Groups)
+		return f.absenceOf(syntax.RangesIn(value), m.Groups)
 	case whenAbove, whenBelow:
 		bound, err := f.bound(m.Unit)
 		if err != nil {

@@ -16,8 +16,8 @@ import (
 // This file reads a rule back as the form that it came from. It proposes forms, the simplest first, and accepts one
 // only if ruleOf turns it into the same expression. So a wrong proposal does no harm: the rule then opens as LogQL.
 
-// conditionOf takes a comparison with a number apart. Any other expression is its own value, and has no operator.
-func conditionOf(expr syntax.SampleExpr) (value syntax.SampleExpr, op string, limit float64) {
+// ConditionOf takes a comparison with a number apart. Any other expression is its own value, and has no operator.
+func ConditionOf(expr syntax.SampleExpr) (value syntax.SampleExpr, op string, limit float64) {
 	if e, ok := expr.(*syntax.BinaryExpr); ok && syntax.IsComparison(e.Op) && !e.ReturnBool {
 		if number, ok := e.Right.(*syntax.Literal); ok && !math.IsNaN(number.Value) && !math.IsInf(number.Value, 0) {
 			return e.Left, e.Op, number.Value
@@ -28,7 +28,7 @@ func conditionOf(expr syntax.SampleExpr) (value syntax.SampleExpr, op string, li
 
 // formOf returns the form of an expression, which was parsed from a text.
 func formOf(expr syntax.SampleExpr, text string) RuleForm {
-	value, op, limit := conditionOf(expr)
+	value, op, limit := ConditionOf(expr)
 	when := cmp.Or(map[string]string{">": whenAbove, "<": whenBelow}[op], whenAny)
 	numbers, printed := readingsIn(expr), expr.String()
 	forms := slices.Concat(searchesOf(expr, when, true), searchesOf(expr, when, false))
@@ -37,7 +37,7 @@ func formOf(expr syntax.SampleExpr, text string) RuleForm {
 		forms = slices.Concat(searchesOf(e, when, true), searchesOf(e, when, false), forms)
 	}
 	if when != whenAny {
-		metric := withoutZeros(value)
+		metric := WithoutZeros(value)
 		for _, e := range []syntax.SampleExpr{metric, value} {
 			query := spelled(e, strings.TrimSpace(text[:max(0, strings.LastIndex(text, op))]))
 			forms = append(forms, RuleForm{Query: query, When: when, Threshold: decimal(limit), By: summedBy(e)})
@@ -64,11 +64,11 @@ func withErrors(lines *syntax.LogQuery) *syntax.LogQuery {
 // searchesOf proposes the forms that have a search or a log query. With asTerms, the searches among other stages
 // are written as terms and where, and there are no forms unless the expression has such stages.
 func searchesOf(expr syntax.SampleExpr, when string, asTerms bool) (forms []RuleForm) {
-	ranges := rangesIn(expr)
+	ranges := syntax.RangesIn(expr)
 	if ranges == nil || windowOf(expr) == "" {
 		return nil
 	}
-	value, op, limit := conditionOf(expr)
+	value, op, limit := ConditionOf(expr)
 	tests := chain(value, "and")
 	groups := MeasureOf(value).Groups
 	plain := RuleForm{When: when, Threshold: thresholdText(tests[0], limit)}
@@ -93,7 +93,7 @@ func searchesOf(expr syntax.SampleExpr, when string, asTerms bool) (forms []Rule
 		forms = append(forms, f)
 	}
 	if len(tests) == 2 {
-		_, _, least := conditionOf(tests[1])
+		_, _, least := ConditionOf(tests[1])
 		plain.MinLines = int(least)
 	}
 	plain.Query = t.search(t.column(tests[0]))
@@ -113,6 +113,11 @@ func searchesOf(expr syntax.SampleExpr, when string, asTerms bool) (forms []Rule
 	return forms
 }
 
+// FirstCondition returns what an expression begins with, before any and or unless.
+func FirstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
+	return chain(chain(expr, "unless")[0], "and")[0]
+}
+
 // chain returns the operands of a op b op c.
 func chain(expr syntax.SampleExpr, op string) []syntax.SampleExpr {
 	if left, right := operands(expr, op); left != nil {
@@ -121,8 +126,9 @@ func chain(expr syntax.SampleExpr, op string) []syntax.SampleExpr {
 	return []syntax.SampleExpr{expr}
 }
 
-// withoutZeros undoes tableQueries.withZeros and withMissing.
-func withoutZeros(expr syntax.SampleExpr) syntax.SampleExpr {
+// WithoutZeros returns a count without the "or" that gives it a value where it has no lines. It undoes
+// tableQueries.withZeros and withMissing.
+func WithoutZeros(expr syntax.SampleExpr) syntax.SampleExpr {
 	count, zeros := operands(expr, "or")
 	factor, _ := operands(zeros, "*")
 	for _, filler := range []float64{0, math.NaN()} {
@@ -173,7 +179,7 @@ func withoutField(lines *syntax.LogQuery, label string) (_ *syntax.LogQuery, fir
 // readingsIn returns how an expression, which may be nil, reads its numbers.
 func readingsIn(expr syntax.Expr) readings {
 	out := readings{byLines: map[[2]string]reading{}}
-	for _, r := range rangesIn(expr) {
+	for _, r := range syntax.RangesIn(expr) {
 		if r.Unwrap == nil {
 			continue
 		}
@@ -210,7 +216,7 @@ func readTable(ranges []*syntax.RangeAggregation, groups []string) *tableText {
 			s := syntax.SearchIn(stage)
 			staged = staged || s == nil || k > 0
 			if s != nil {
-				terms[i] = typed(s, s.Nodes)
+				terms[i] = s.Texts(s.Nodes)
 			}
 		}
 	}
@@ -279,13 +285,13 @@ func fieldText(name string) string {
 
 // column returns the column whose values an expression has.
 func (t *tableText) column(value syntax.SampleExpr) string {
-	ranges := rangesIn(value)
+	ranges := syntax.RangesIn(value)
 	if ranges == nil {
 		return ""
 	}
 	r, field := ranges[0], ""
 	condition := strings.Join(t.own[r], " ")
-	if part, _ := shareIn(withoutZeros(value)); part != nil {
+	if part, _ := shareIn(WithoutZeros(value)); part != nil {
 		return "share(" + cmp.Or(condition, "*") + ")"
 	}
 	if r.Unwrap != nil && !r.Unwrap.IsTimestamp() {
@@ -308,7 +314,7 @@ func (t *tableText) searchWhere(tests []syntax.SampleExpr) string {
 	for _, test := range tests {
 		var either []string
 		for _, comparison := range chain(test, "or") {
-			value, op, limit := conditionOf(comparison)
+			value, op, limit := ConditionOf(comparison)
 			column := t.column(value)
 			if len(columns) > searchexpr.MaxColumns {
 				return ""

@@ -204,7 +204,7 @@ func inUnit(q searchexpr.Quantity, unit, text string) (v, precision float64, _ e
 		return q.Value, 0, nil
 	case q.Unit == searchexpr.Size && (unit == UnitBytes || unit == unitBytesRate):
 		return q.Value, 1, nil
-	case q.Unit == searchexpr.Duration && unit == unitSeconds:
+	case q.Unit == searchexpr.Duration && unit == UnitSeconds:
 		return q.Base(), 1e-10, nil // round needs an exact inverse, which 1e-9 lacks.
 	case q.Unit == searchexpr.Duration && length != 0:
 		return q.Value / length, 1 / length, nil
@@ -313,7 +313,7 @@ func (t *tableQueries) rowsWhere(steps []searchexpr.Step) (rows syntax.SampleExp
 
 	op, limit := "", 0.0
 	if lead >= 0 {
-		rows, op, limit = conditionOf(all[lead])
+		rows, op, limit = ConditionOf(all[lead])
 		all = slices.Delete(all, lead, lead+1)
 	}
 	for _, test := range all {

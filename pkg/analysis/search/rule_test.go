@@ -263,7 +263,7 @@ func TestUnitOfAQuery(t *testing.T) {
 		"BYTES", `sum(bytes_over_time({a="b"}[1m]))`, "RATE", `rate({a="b"}[1m])`,
 	).Replace
 	for unit, queries := range map[string][]string{
-		unitSeconds: {
+		UnitSeconds: {
 			"TOOK", "1 < TOOK", "TOOK or vector(0)", "LAST - LAST", "(time() - LAST > 9) and on () hour() > 8",
 			"topk(3, round(clamp_min(time() - LAST, 0), 60))", `avg_over_time({a="b"} | unwrap rt [1m])`,
 		},
@@ -386,7 +386,7 @@ func TestRuleWatchesWhatWasMeant(t *testing.T) {
 	assert.EqualValues(t, 5, s.rule(RuleForm{Query: counts}, "").Limit)
 
 	s.interval.Start = s.interval.End - 1 // Only an older line tells the unit.
-	assert.Equal(t, unitSeconds, s.rule(RuleForm{Query: "* | stats p95(took)", Threshold: "1s"}, "").Unit)
+	assert.Equal(t, UnitSeconds, s.rule(RuleForm{Query: "* | stats p95(took)", Threshold: "1s"}, "").Unit)
 }
 
 // These rules are as 0.12.0 wrote them. They open as LogQL, and saving the form must not change them.

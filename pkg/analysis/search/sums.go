@@ -27,7 +27,7 @@ func (r *run) checkSums(figures []figure) error {
 		}
 		// Only a count can use columns, so no line is read unless there are several values.
 		lines := withField(f.lines, valueLabel, f.Field, syntax.ToValues)
-		lines = withStages(lines, labelIs(labels.MatchRegexp, valueLabel, `.*" ".*`))
+		lines = syntax.WithStages(lines, syntax.LabelIs(labels.MatchRegexp, valueLabel, `.*" ".*`))
 		counts, err := r.count(lines)
 		var res engine.Result
 		if len(counts) > 0 {

@@ -82,12 +82,12 @@ func (q *Query) Translation(advice *Advice) Translation {
 	if q.selector != "" {
 		out.Terms = append(out.Terms, strings.TrimSpace(q.selector))
 	}
-	out.Terms = append(out.Terms, typed(q.search, q.search.Nodes)...)
+	out.Terms = append(out.Terms, q.search.Texts(q.search.Nodes)...)
 	for _, f := range q.search.Filters {
 		if f.Where == nil {
 			out.Terms = append(out.Terms, q.text(f.Span))
 		}
-		out.Terms = append(out.Terms, typed(q.search, f.Where)...)
+		out.Terms = append(out.Terms, q.search.Texts(f.Where)...)
 	}
 	out.Highlights = Highlights(new(q.outer()).terms())
 	for _, m := range asMatchers(q.search) {

@@ -25,12 +25,12 @@ const (
 	UnitTimestamp = "timestamp"
 	// UnitTime is a time as text, in RFC 3339.
 	UnitTime = "time"
+	// UnitSeconds is that of a duration in seconds.
+	UnitSeconds = "seconds"
 )
 
-const unitSeconds = "seconds"
-
 var timeUnits = map[string]time.Duration{
-	unitSeconds:    time.Second,
+	UnitSeconds:    time.Second,
 	"milliseconds": time.Millisecond,
 	"microseconds": time.Microsecond,
 	"nanoseconds":  time.Nanosecond,
@@ -138,7 +138,7 @@ func unitOfDurations(lines map[string]int) string {
 	if found := durationUnits(lines); len(found) == 1 {
 		return found[0]
 	}
-	return unitSeconds
+	return UnitSeconds
 }
 
 // durationUnits returns the units that some durations would have as columns of their own.

@@ -203,3 +203,14 @@ func (s *Search) Implied() (out []*labels.Matcher) {
 	}
 	return out
 }
+
+// Texts returns some nodes of the search as they were typed.
+func (s *Search) Texts(nodes []*Node) (out []string) {
+	for _, n := range nodes {
+		out = append(out, s.Text[n.From:n.To])
+	}
+	return out
+}
+
+// IsField reports whether a term, which may be nil, is about an ordinary field.
+func (t *Term) IsField() bool { return t != nil && t.Kind == Field && t.Typed != "" }

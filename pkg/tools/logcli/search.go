@@ -5,7 +5,7 @@ import (
 	"flag"
 	"strings"
 
-	"logstore/pkg/analysis/search"
+	"logstore/pkg/analysis/audit"
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
@@ -75,7 +75,7 @@ func (q *query) printRule(ctx context.Context, io *cli.IO, cl *client.Client, na
 	if err != nil {
 		return err
 	}
-	if warning := search.NeverFires(m.Expr); warning != "" {
+	if warning := audit.NeverFires(m.Expr); warning != "" {
 		io.Warn(warning)
 	}
 	// The notes reveal a misspelled name, with which the rule would never fire.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/english"
-	"logstore/pkg/analysis/search"
+	"logstore/pkg/analysis/audit"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/rules"
@@ -32,7 +32,7 @@ type AuditResult struct {
 	Expr  string `json:"expr"`
 	// Exempt is set if the rule asks not to be checked.
 	Exempt bool `json:"exempt,omitempty"`
-	search.Audit
+	audit.Report
 
 	// lastError is why the ruler's last evaluation has failed.
 	lastError string
@@ -121,7 +121,7 @@ func auditAll(ctx context.Context, io *cli.IO, c *client.Client, results []Audit
 		group.Go(func() (err error) {
 			defer progress.Add(1)
 			r := &results[i]
-			r.Audit = search.Audit{Firings: []rules.FiredAlert{}, Facts: []string{}, Warnings: []string{}}
+			r.Report = audit.Report{Firings: []rules.FiredAlert{}, Facts: []string{}, Warnings: []string{}}
 			if r.Exempt {
 				return nil
 			}
@@ -129,12 +129,12 @@ func auditAll(ctx context.Context, io *cli.IO, c *client.Client, results []Audit
 			if err != nil {
 				return err
 			}
-			audit, err := c.Audit(ctx, r.Expr, settings)
+			report, err := c.Audit(ctx, r.Expr, settings)
 			refused, ok := errors.AsType[*client.StatusError](err)
 			forAll := []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}
 			switch {
 			case err == nil:
-				r.Audit = audit
+				r.Report = report
 			case !ok || slices.Contains(forAll, refused.Status):
 				return err
 			default:
@@ -235,7 +235,7 @@ func rulesInStore(ctx context.Context, c *client.Client) (results []AuditResult,
 func hopeless(g *rules.Group) (texts []string) {
 	for i := range g.Rules {
 		r := &g.Rules[i]
-		if warning := search.NeverFires(r.Expr); warning != "" && !isExempt(r.Annotations, r.Labels) {
+		if warning := audit.NeverFires(r.Expr); warning != "" && !isExempt(r.Annotations, r.Labels) {
 			placed := rules.Error{Group: g.Name, Rule: i + 1, RuleName: r.Name(), Message: warning}
 			texts = append(texts, placed.Error())
 		}

@@ -1,4 +1,4 @@
-// What the store finds when it checks a rule against its lines. pkg/analysis/search/audit.go describes the fields.
+// What the store finds when it checks a rule against its lines. pkg/analysis/audit/audit.go describes the fields.
 import { json, type Labels, ns, type Params, translate } from '../api';
 import { useLoad } from '../explore/load';
 import { Notice } from '../parts';

@@ -1,4 +1,4 @@
-package search
+package audit
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func released(t *testing.T, lim limits.Limits) *store {
 }
 
 // audit checks a rule, in which @name stands for the selector of a service. A log query must find any line.
-func (s *store) audit(expr string) Audit {
+func (s *store) audit(expr string) Report {
 	s.t.Helper()
 	if expr[0] == '@' || expr[0] == '{' {
 		expr = "sum(count_over_time(" + expr + " [5m])) > 0"
@@ -59,7 +59,7 @@ func (s *store) audit(expr string) Audit {
 	}
 	rule := alertOn(strings.Join(words, ""))
 	rule.Options.MaxSeries = func() int { return s.maxSeries }
-	out, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	out, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(s.t, err, expr)
 	return out
 }
@@ -195,7 +195,7 @@ func TestAuditObeysLimits(t *testing.T) {
 
 // shortLookback is a store whose max_query_lookback ends at a fixed time.
 type shortLookback struct {
-	AuditStore
+	Store
 	oldest int64
 }
 
@@ -206,7 +206,7 @@ func TestAuditWithShortLookback(t *testing.T) {
 	now := time.Unix(0, s.interval.End)
 	store := shortLookback{s.querier, now.Add(-12 * time.Hour).UnixNano()}
 
-	got, err := AuditRule(s.ctx, store, alertOn(`sum(rate({service_name="weekly"} [5m])) > 0`), now)
+	got, err := Check(s.ctx, store, alertOn(`sum(rate({service_name="weekly"} [5m])) > 0`), now)
 	require.NoError(t, err)
 	require.Empty(t, got.Warnings)
 	require.Equal(t, []string{
@@ -214,12 +214,12 @@ func TestAuditWithShortLookback(t *testing.T) {
 		`It had no value in the last 12h (max_query_lookback). The threshold is > 0.`,
 	}, got.Facts)
 
-	got, err = AuditRule(s.ctx, store, alertOn(`sum(rate({service_name="shpo"} [5m])) > 0`), now)
+	got, err = Check(s.ctx, store, alertOn(`sum(rate({service_name="shpo"} [5m])) > 0`), now)
 	require.NoError(t, err)
 	require.Regexp(t, `no stream in the last 12h.*"shop"`, got.Warnings)
 
 	for window, replayed := range map[string]string{"8h": "4h", "1d": "1m"} {
-		got, err = AuditRule(s.ctx, store, alertOn(`sum(rate({service_name="shop"} [`+window+`])) > 1e9`), now)
+		got, err = Check(s.ctx, store, alertOn(`sum(rate({service_name="shop"} [`+window+`])) > 1e9`), now)
 		require.NoError(t, err)
 		require.Equal(t, "It would not have fired in the last "+replayed+" (max_query_lookback).", got.Summary)
 	}
@@ -274,4 +274,48 @@ func TestAuditWritesSecondsAsDurations(t *testing.T) {
 	s.addAt(s.interval.End-int64(time.Hour), "backup", "took=565s")
 	got := s.audit(`max_over_time(@backup | logfmt | unwrap duration(took) [5m]) > 7200`)
 	assert.Regexp(t, `was 9m25s, at .* The threshold is > 2h0m0s\.`, got.Facts)
+}
+
+// behindLabels has nginx's fields host and port behind labels, and a controller that names the pods of other streams.
+func behindLabels(t *testing.T) *store {
+	s := newStore(t, inBucket)
+	for i := range 20 {
+		s.add(serviceStream("nginx", "app", "nginx", "host", "web-1", "port", "80"),
+			fmt.Sprintf(`{"host":%q,"port":8443,"status":200}`, choose(i%2 == 0, "shop.example", "blog.example")))
+		s.add(serviceStream("api", "app", "api", "pod", fmt.Sprint("api-", i%3)), fmt.Sprintf(`{"pod":"api-%d"}`, i%3))
+	}
+	s.add(serviceStream("cdn"), `{"host":"shop.example"}`)
+	s.add(serviceStream("cdn"), `{"host":"cdn.example"}`)
+	s.add(serviceStream("controller", "pod", "controller-0"), `{"msg":"scheduled","pod":"api-1"}`)
+	return s
+}
+
+func TestAuditNamesAHiddenField(t *testing.T) {
+	s := behindLabels(t)
+	const nginx, all = `{app="nginx"} `, `{service_name=~".+"} `
+	for query, want := range map[string]bool{
+		nginx + `| json | host="shop.example"`:                                           true,
+		nginx + `|= "rare" | json | status>=500 and host!~"shop.*"`:                      true,
+		nginx + `| json | port>1000`:                                                     true,
+		nginx + `| __search__=~"? status>=500 host:shop.example"`:                        true,
+		all + `| __search__=~"? app:nginx -host:shop.*"`:                                 true,
+		nginx + `| json | host="web-1" | status>=500`:                                    false,
+		nginx + `| json | host!=""`:                                                      false,
+		nginx + `| json | host_extracted="shop.example"`:                                 false,
+		nginx + `| json | label_format host=host_extracted | host="shop.example"`:        false,
+		nginx + `| json | label_format host="{{.host_extracted}}" | host="shop.example"`: false,
+		all + `| __search__=~"? pod:api-1"`:                                              false,
+	} {
+		warnings := strings.Join(s.audit(query).Warnings, "\n")
+		assert.Equal(t, want, strings.Contains(warnings, "_extracted to use"), "%s: %s", query, warnings)
+	}
+}
+
+func TestAuditNamesAFailedComparison(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.add(serviceStream("shop"), `{"status":"-"}`)
+	s.add(serviceStream("shop"), `{"status":200}`)
+	got := s.audit(`@shop | json | status>=500 | drop __error__, __error_details__`)
+	assert.Empty(t, got.Unchecked)
+	assert.Regexp(t, `The comparison status>=500 cannot read values such as "-"`, got.Warnings)
 }

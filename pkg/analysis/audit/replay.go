@@ -1,4 +1,4 @@
-package search
+package audit
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 
 	"logstore/internal/english"
 	"logstore/internal/membudget"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -37,7 +38,7 @@ const (
 // replay evaluates a rule at each step from first to last. Step n queries the time n * every, counted from 1970.
 type replay struct {
 	*auditor
-	rule        AuditedRule
+	rule        Rule
 	expr        syntax.SampleExpr
 	every       time.Duration
 	first, last int64
@@ -57,7 +58,7 @@ type replayed struct {
 	failure error
 }
 
-func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, oldestVisible int64) *replay {
+func (a *auditor) newReplay(rule Rule, expr syntax.SampleExpr, oldestVisible int64) *replay {
 	now, offset := a.interval.End, int64(rule.Options.OffsetOf(&rule.Group))
 	rule.Range = cmp.Or(rule.Range, model.Interval{Start: now - int64(ReplayedTime), End: now})
 	r := &replay{auditor: a, rule: rule, expr: expr, results: map[string]replayed{}}
@@ -68,7 +69,7 @@ func (a *auditor) newReplay(rule AuditedRule, expr syntax.SampleExpr, oldestVisi
 	if a.seesWeek() {
 		always = now - int64(ReplayedTime)
 	}
-	for _, agg := range rangesIn(expr) {
+	for _, agg := range syntax.RangesIn(expr) {
 		start = max(start, min(always, max(0, oldestVisible)+int64(agg.Range+agg.Offset)))
 	}
 	r.wanted, r.last = r.stepAt(start-1)+1, r.stepAt(min(rule.Range.End, now)-offset)
@@ -110,7 +111,7 @@ func (r *replay) load(ctx context.Context, text string, expr syntax.Expr, templa
 
 	// The memory of a query grows with its steps times its series, but each query reads a whole window again.
 	windowSteps := int64(1)
-	for _, agg := range rangesIn(expr) {
+	for _, agg := range syntax.RangesIn(expr) {
 		windowSteps = min(max(windowSteps, int64(agg.Range/r.every)+2), querier.MaxPoints)
 	}
 	for last, steps := r.last, max(stepsAtOnce, windowSteps); last >= r.first && r.err == nil; {
@@ -197,20 +198,16 @@ func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, f
 
 // withUnit writes a value of an expression as a duration, such as 9m25s, if the expression measures seconds.
 func withUnit(number string, of syntax.Expr) string {
-	if d, err := time.ParseDuration(number + "s"); err == nil && MeasureOf(of).Unit == unitSeconds {
+	if d, err := time.ParseDuration(number + "s"); err == nil && search.MeasureOf(of).Unit == search.UnitSeconds {
 		return d.String()
 	}
 	return number
 }
 
-func firstCondition(expr syntax.SampleExpr) syntax.SampleExpr {
-	return chain(chain(expr, "unless")[0], "and")[0]
-}
-
 // run adds how near the rule came to its threshold, and when it would have fired. holdsNow is set if the rule has a
 // result at present.
 func (r *replay) run(holdsNow bool) (failure error) {
-	rule, head := &r.rule.Group.Rules[0], firstCondition(r.expr)
+	rule, head := &r.rule.Group.Rules[0], search.FirstCondition(r.expr)
 	mayHold := true
 	if value, op, limit := comparisonOf(head); op != "" && !syntax.IsScalar(r.expr) {
 		word, aggregate := "highest", syntax.OpMax
@@ -220,7 +217,7 @@ func (r *replay) run(holdsNow bool) (failure error) {
 		best, err := r.extreme(aggregate, value)
 		if rule.Record == "" && errors.Is(err, engine.ErrPipeline) { // An alerting rule skips such lines.
 			failure = err
-			value, _, _ = comparisonOf(firstCondition(rules.SkippingErrors(rule.Expr).(syntax.SampleExpr)))
+			value, _, _ = comparisonOf(search.FirstCondition(rules.SkippingErrors(rule.Expr).(syntax.SampleExpr)))
 			best, err = r.extreme(aggregate, value)
 		}
 		if err != nil {
@@ -237,7 +234,7 @@ func (r *replay) run(holdsNow bool) (failure error) {
 		// Without other conditions, a rule that stays clear of its threshold has no series. NaN passes only !=.
 		mayHold = head != r.expr || op == "!=" || best != nil && (op == "==" || holdsFor(best.V, op, limit))
 	}
-	for _, agg := range rangesIn(r.expr) {
+	for _, agg := range syntax.RangesIn(r.expr) {
 		if agg.Range < r.every {
 			r.fact("Its window of %s is shorter than its interval of %s, so the lines in between were not seen.",
 				prommodel.Duration(agg.Range), prommodel.Duration(r.every))

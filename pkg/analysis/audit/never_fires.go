@@ -1,4 +1,4 @@
-package search
+package audit
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -66,17 +67,17 @@ func isAbsence(expr syntax.Expr) bool {
 	return ok && r.Properties().Absence
 }
 
-// comparisonOf is conditionOf for a number on either side.
+// comparisonOf is search.ConditionOf for a number on either side.
 func comparisonOf(expr syntax.SampleExpr) (value syntax.SampleExpr, op string, limit float64) {
 	if e, ok := expr.(*syntax.BinaryExpr); ok && syntax.IsComparison(e.Op) && syntax.IsScalar(e.Left) {
 		mirrored := cmp.Or(map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<="}[e.Op], e.Op)
 		swapped := &syntax.BinaryExpr{Op: mirrored, Left: e.Right, Right: e.Left, ReturnBool: e.ReturnBool}
-		if value, op, limit = conditionOf(swapped); op != "" && !e.Scalar {
+		if value, op, limit = search.ConditionOf(swapped); op != "" && !e.Scalar {
 			return value, op, limit
 		}
 		return expr, "", 0
 	}
-	return conditionOf(expr)
+	return search.ConditionOf(expr)
 }
 
 func holdsFor(v float64, op string, limit float64) bool {

@@ -1,4 +1,4 @@
-package search
+package audit
 
 import (
 	"maps"
@@ -88,12 +88,12 @@ func levelFiltersOf(query *syntax.LogQuery) (filters []levelFilter) {
 		}
 	}
 	for i, m := range query.Matchers {
-		add(m, queryOf(slices.Delete(slices.Clone(query.Matchers), i, i+1), nil))
+		add(m, syntax.QueryOf(slices.Delete(slices.Clone(query.Matchers), i, i+1)))
 	}
 	for i, stage := range query.Stages {
 		if stage, ok := stage.(*syntax.LabelFilterStage); ok {
-			for _, f := range filtersIn[*syntax.StringFilter](stage.Filter) {
-				add(f.Matcher, queryOf(query.Matchers, nil, query.Stages[:i]...))
+			for _, f := range syntax.FiltersIn[*syntax.StringFilter](stage.Filter) {
+				add(f.Matcher, syntax.QueryOf(query.Matchers, query.Stages[:i]...))
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func (a *auditor) warnOfLevel(query *syntax.LogQuery, last int64) bool {
 
 // levelsSince returns when the lines that reach a filter have had each level.
 func (a *auditor) levelsSince(f *levelFilter, start int64) map[string][]engine.Point {
-	lines := withStages(f.lines, labelIs(labels.MatchRegexp, f.Name, levelValue.String()))
+	lines := syntax.WithStages(f.lines, syntax.LabelIs(labels.MatchRegexp, f.Name, levelValue.String()))
 	levels := map[string][]engine.Point{}
 	for _, series := range a.countsBy(lines, start, a.interval.End, time.Duration(leastSilence), f.Name) {
 		if value := series.Labels.Get(f.Name); isLevel(f.Name, value) {

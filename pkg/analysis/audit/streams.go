@@ -1,4 +1,4 @@
-package search
+package audit
 
 import (
 	"cmp"
@@ -6,17 +6,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/english"
 	"logstore/internal/truncate"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/querier"
 )
 
 // This file has the part of an audit that asks whether the streams of a rule exist, and whether they have stopped.
@@ -42,21 +40,6 @@ func awaitsTrouble(m *labels.Matcher) bool {
 	return !m.Matches("") && (troubleName.MatchString(m.Name) || troubleValue.MatchString(m.Value))
 }
 
-func (a *auditor) series(matchers []*labels.Matcher) (streams []labels.Labels) {
-	if a.err == nil {
-		streams, a.err = a.store.Series(a.ctx, [][]*labels.Matcher{queryOf(matchers, nil).Matchers}, a.interval)
-	}
-	return streams
-}
-
-func (a *auditor) labelNames(matchers []*labels.Matcher) (names []string) {
-	if a.err == nil {
-		request := querier.LabelRequest{Matchers: queryOf(matchers, nil).Matchers, Interval: a.interval}
-		names, a.err = a.store.LabelNames(a.ctx, request)
-	}
-	return names
-}
-
 // streamsOf returns the matchers of a query, with those that the terms of its searches stand for, and their streams.
 func (a *auditor) streamsOf(query *syntax.LogQuery) ([]*labels.Matcher, []labels.Labels) {
 	if syntax.SearchedTerms(query.Stages) == nil {
@@ -65,20 +48,21 @@ func (a *auditor) streamsOf(query *syntax.LogQuery) ([]*labels.Matcher, []labels
 	// A label of one service may be a field of another. So the service comes first.
 	names := a.labelNames(query.Matchers)
 	namesService := func(name string) bool { return slices.Contains(searchexpr.ServiceLabels, name) }
-	service, _ := Streams(query, func(name string) bool { return namesService(name) && slices.Contains(names, name) })
+	isService := func(name string) bool { return namesService(name) && slices.Contains(names, name) }
+	service, _ := search.Streams(query, isService)
 	names = append(a.labelNames(service), slices.DeleteFunc(names, func(n string) bool { return !namesService(n) })...)
-	matchers, leftOut := Streams(query, func(name string) bool { return slices.Contains(names, name) })
+	matchers, leftOut := search.Streams(query, func(name string) bool { return slices.Contains(names, name) })
 	streams := a.series(matchers)
 
 	// The terms also match fields of these names, in any stream.
 	var terms []string
 	for _, stage := range query.Stages {
 		if s, ok := stage.(*syntax.Search); ok {
-			terms = append(terms, typed(s.Search, s.Nodes)...)
+			terms = append(terms, s.Search.Texts(s.Nodes)...)
 		}
 	}
 	terms = slices.DeleteFunc(terms, func(term string) bool { return slices.Contains(leftOut, term) })
-	if len(streams) == 0 && len(terms) > 0 && a.within(queryOf(query.Matchers, nil)).finds(terms...) {
+	if len(streams) == 0 && len(terms) > 0 && a.finds(syntax.QueryOf(query.Matchers), terms...) {
 		return query.Matchers, a.series(query.Matchers)
 	}
 	return matchers, streams
@@ -114,7 +98,7 @@ func (a *auditor) warnOfMetadata(matchers []*labels.Matcher, streams []labels.La
 			others := slices.DeleteFunc(slices.Clone(matchers), func(o *labels.Matcher) bool {
 				return o.Name == m.Name || !slices.Contains(known, o.Name)
 			})
-			withMetadata := queryOf(others, nil, labelIs(labels.MatchNotEqual, m.Name, ""))
+			withMetadata := syntax.QueryOf(others, syntax.LabelIs(labels.MatchNotEqual, m.Name, ""))
 			if !slices.Contains(a.labelNames(others), m.Name) && a.lastLine(withMetadata) != 0 {
 				isFound = true
 				a.warn("A selector sees only stream labels, but %s is structured metadata of these lines. "+
@@ -145,8 +129,8 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 	if len(usual) < len(matchers) && !slices.ContainsFunc(usual, syntax.IsSelective) {
 		return hasStreams
 	}
-	selector := truncate.Short(Selector(usual))
-	lines := queryOf(usual, nil)
+	selector := truncate.Short(search.Selector(usual))
+	lines := syntax.QueryOf(usual)
 	last := a.lastLine(lines)
 	if last == 0 {
 		// Less than a week may hide the last run of a job.
@@ -178,7 +162,7 @@ func (a *auditor) checkStreams(matchers []*labels.Matcher, hasStreams, mayStop b
 
 // warnOfStop warns if the lines of some streams have broken their habit.
 func (a *auditor) warnOfStop(matchers []*labels.Matcher) bool {
-	lines := queryOf(matchers, nil)
+	lines := syntax.QueryOf(matchers)
 	last := a.lastLine(lines)
 	if last == 0 || a.interval.End-last < leastSilence {
 		return false
@@ -188,7 +172,7 @@ func (a *auditor) warnOfStop(matchers []*labels.Matcher) bool {
 		return false
 	}
 	a.warn("%s has had no lines since %s. Before, it never paused for more than %s. %s",
-		truncate.Short(Selector(matchers)), a.when(last), roughly(habit.pause), a.explainStop(matchers, last))
+		truncate.Short(search.Selector(matchers)), a.when(last), roughly(habit.pause), a.explainStop(matchers, last))
 	return true
 }
 
@@ -200,20 +184,20 @@ func (a *auditor) warnOfLostLabel(matchers, usual []*labels.Matcher) bool {
 		if m.Matches("") {
 			continue
 		}
-		with := queryOf(append(slices.Clone(others), labels.MustNewMatcher(labels.MatchNotEqual, m.Name, "")), nil)
-		without := queryOf(append(others, labels.MustNewMatcher(labels.MatchEqual, m.Name, "")), nil)
+		with := syntax.QueryOf(append(slices.Clone(others), labels.MustNewMatcher(labels.MatchNotEqual, m.Name, "")))
+		without := syntax.QueryOf(append(others, labels.MustNewMatcher(labels.MatchEqual, m.Name, "")))
 		last := a.lastLine(with)
 		if last == 0 || a.interval.End-last < leastSilence || a.lastLine(without)-last < leastSilence {
 			continue
 		}
 		if inverse, err := m.Inverse(); err == nil && awaitsTrouble(m) { // The first lines may all have been trouble.
-			with = queryOf(append(slices.Clone(with.Matchers), inverse), nil)
+			with = syntax.QueryOf(append(slices.Clone(with.Matchers), inverse))
 		}
 		before, after := a.counts(with, last-habitTime, last), a.counts(without, last-habitTime, a.interval.End)
 		if habitOf(before).length >= 3*leastSilence && hasReplaced(after, before) {
 			cure := cmp.Or(a.suggestName(others, m, last), "Check the shipper, or filter by a field.")
 			a.warn("%s cannot match new lines: all lines had the label %s until %s, and none has had it since. %s",
-				truncate.Short(Selector(matchers)), m.Name, a.when(last), cure)
+				truncate.Short(search.Selector(matchers)), m.Name, a.when(last), cure)
 			return true
 		}
 	}
@@ -226,7 +210,7 @@ func (a *auditor) suggestName(streams []*labels.Matcher, m *labels.Matcher, last
 	probe := *a // The warning is right without this hint, so a lookup may fail.
 	for _, name := range probe.labelNames(streams) {
 		renamed := labels.MustNewMatcher(m.Type, name, m.Value)
-		lines := queryOf(append(slices.Clone(streams), renamed), nil)
+		lines := syntax.QueryOf(append(slices.Clone(streams), renamed))
 		if name != m.Name && !m.Matches("") && len(probe.labelNames(lines.Matchers)) > 0 &&
 			(last == 0 && m.Type == labels.MatchEqual ||
 				last > 0 && habitOf(probe.counts(lines, last-habitTime, a.interval.End)).first > last-leastSilence) {
@@ -239,9 +223,8 @@ func (a *auditor) suggestName(streams []*labels.Matcher, m *labels.Matcher, last
 // warnOfLabel checks a matcher that may only wait for trouble. The evidence of a mistake is that the usual streams have
 // a similar value instead of its value, or a similar label instead of its label.
 func (a *auditor) warnOfLabel(usual []*labels.Matcher, m *labels.Matcher) bool {
-	selector := truncate.Short(Selector(append(slices.Clone(usual), m)))
-	valuesOf := func(name string) []string { return a.within(queryOf(usual, nil)).labelValues(name) }
-	values := valuesOf(m.Name)
+	selector := truncate.Short(search.Selector(append(slices.Clone(usual), m)))
+	values := a.labelValues(usual, m.Name)
 	for _, value := range values {
 		isLongForm := strings.HasPrefix(value, m.Value) && troubleValue.MatchString(value) // As warning is of warn.
 		isNear := isTypo(m.Value, value) || isLongForm || slices.Contains(strings.Split(value, "-"), m.Value)
@@ -252,14 +235,14 @@ func (a *auditor) warnOfLabel(usual []*labels.Matcher, m *labels.Matcher) bool {
 	}
 
 	labelled := func(name string) *syntax.LogQuery {
-		return queryOf(append(slices.Clone(usual), labels.MustNewMatcher(labels.MatchNotEqual, name, "")), nil)
+		return syntax.QueryOf(append(slices.Clone(usual), labels.MustNewMatcher(labels.MatchNotEqual, name, "")))
 	}
 	for _, name := range a.labelNames(usual) {
 		if name == m.Name || !isSimilar(m.Name, name, false) && !strings.HasSuffix(name, "_"+m.Name) {
 			continue
 		}
 		last := a.lastLine(labelled(m.Name))
-		if last == 0 && (isTypo(m.Name, name) || slices.ContainsFunc(valuesOf(name), m.Matches)) {
+		if last == 0 && (isTypo(m.Name, name) || slices.ContainsFunc(a.labelValues(usual, name), m.Matches)) {
 			a.warn("%s matches no stream in %s. There is no label %s. Did you mean %s?",
 				selector, a.period(), m.Name, name)
 			return true
@@ -282,14 +265,14 @@ func (a *auditor) explainSelector(matchers []*labels.Matcher) (_ string, isNear 
 		if i+1 < len(matchers) && len(a.series(matchers[:i+1])) > 0 {
 			continue
 		}
-		values := a.within(queryOf(matchers[:i:i], nil)).labelValues(m.Name)
-		if near := nearest(m.Value, values); near != "" && m.Type == labels.MatchEqual {
+		values := a.labelValues(matchers[:i:i], m.Name)
+		if near := search.Closest(m.Value, values); near != "" && m.Type == labels.MatchEqual {
 			return "Did you mean " + labels.MustNewMatcher(m.Type, m.Name, near).String() + "?", true
 		}
 		if len(values) > 0 {
-			return "The cause is " + truncate.Short(m.String()) + "." + someValues(values) + " " + cure, false
+			return "The cause is " + truncate.Short(m.String()) + "." + search.SomeValues(values) + " " + cure, false
 		}
-		if near := nearest(m.Name, a.labelNames(matchers[:i:i])); near != "" {
+		if near := search.Closest(m.Name, a.labelNames(matchers[:i:i])); near != "" {
 			return "There is no label " + m.Name + ". Did you mean " + near + "?", true
 		}
 		return "There is no label " + m.Name + ". " + cmp.Or(a.suggestName(matchers[:i:i], m, 0), cure), false
@@ -299,12 +282,11 @@ func (a *auditor) explainSelector(matchers []*labels.Matcher) (_ string, isNear 
 
 // explainStop looks for a similar value of a label that has gone on after the last line.
 func (a *auditor) explainStop(matchers []*labels.Matcher, last int64) string {
-	after := a.lookups // The warning is right without this hint.
+	after := *a // The warning is right without this hint.
 	after.interval = model.Interval{Start: last + 1, End: a.interval.End}
 	for i, m := range matchers {
 		others := slices.Delete(slices.Clone(matchers), i, i+1)
-		after.selector = Selector(others)
-		if near := nearest(m.Value, slices.DeleteFunc(after.labelValues(m.Name), m.Matches)); near != "" {
+		if near := search.Closest(m.Value, slices.DeleteFunc(after.labelValues(others, m.Name), m.Matches)); near != "" {
 			return "Was it renamed to " + labels.MustNewMatcher(labels.MatchEqual, m.Name, near).String() + "?"
 		}
 		if cure := a.suggestName(others, m, last); cure != "" {
@@ -312,28 +294,4 @@ func (a *auditor) explainStop(matchers []*labels.Matcher, last int64) string {
 		}
 	}
 	return "Check its shipper, and whether its labels have changed."
-}
-
-// counts returns the number of lines in each step of a time range that has any. The last step includes the end.
-func (a *auditor) counts(lines *syntax.LogQuery, start, end int64) []engine.Point {
-	for _, series := range a.countsBy(lines, start, end, auditStep) {
-		return series.Points
-	}
-	return nil
-}
-
-// countsBy is counts for each value of some labels.
-func (a *auditor) countsBy(lines *syntax.LogQuery, start, end int64, window time.Duration, by ...string) engine.Matrix {
-	if a.err != nil {
-		return nil
-	}
-	step := int64(window)
-	expr := engine.CountLines(lines, window, by...)
-	query := engine.Query{Text: expr.String(), Expr: expr, Start: start - start%step, End: end - end%step + step}
-	query.LeastLength = time.Duration(query.End - query.Start)
-	res, err := a.store.Query(a.ctx, engine.MetricRequest{Query: query, Step: window})
-	a.err = cmp.Or(a.err, err)
-	querier.PassOn(a.ctx, res.Warnings)
-	matrix, _ := res.Value.(engine.Matrix)
-	return matrix
 }

@@ -1,10 +1,11 @@
-package search
+package audit
 
 import (
 	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -30,10 +31,6 @@ type need struct {
 	isUnwrapped bool
 }
 
-func labelIs(op labels.MatchType, name, value string) syntax.Stage {
-	return &syntax.LabelFilterStage{Filter: &syntax.StringFilter{Matcher: labels.MustNewMatcher(op, name, value)}}
-}
-
 // isAnyNumber returns a filter that drops the lines without a label, and leaves an error if its value is no number.
 func isAnyNumber(name, conversion string) syntax.Stage {
 	zero := syntax.NumberFilter{Name: name, Op: syntax.CompareEqual, Text: "0"}
@@ -51,14 +48,14 @@ func isAnyNumber(name, conversion string) syntax.Stage {
 // having returns the query for those of some lines that meet a need.
 func (a *auditor) having(lines *syntax.LogQuery, n need) *syntax.LogQuery {
 	if n.isSearched {
-		return a.within(lines).query(searchexpr.Phrase(n.name) + ":*")
+		return a.where(lines, searchexpr.Phrase(n.name)+":*")
 	}
-	lines = withStages(lines, labelIs(labels.MatchNotEqual, n.name, ""))
+	lines = syntax.WithStages(lines, syntax.LabelIs(labels.MatchNotEqual, n.name, ""))
 	if !n.isNumber {
 		return lines
 	}
-	isValid := labelIs(labels.MatchEqual, errorLabel, "")
-	return withStages(engine.DropErrors(lines), isAnyNumber(n.name, n.conversion), isValid)
+	isValid := syntax.LabelIs(labels.MatchEqual, errorLabel, "")
+	return syntax.WithStages(engine.DropErrors(lines), isAnyNumber(n.name, n.conversion), isValid)
 }
 
 // either combines the needs of two alternatives. Of each list in the result, a line must meet one need.
@@ -91,7 +88,7 @@ func needsOfNode(n *searchexpr.Node) (needs [][]need) {
 	if n.Not {
 		return nil
 	}
-	if isField(n.Term) {
+	if n.Term.IsField() {
 		isNumber := slices.ContainsFunc(n.Term.Tests, func(t searchexpr.Test) bool { return len(t.Bounds) > 0 })
 		return [][]need{{{name: n.Term.Typed, isSearched: true, isNumber: isNumber}}}
 	}
@@ -111,7 +108,7 @@ var onlyLabel = regexp.MustCompile(`^\s*\{\{-?\s*\.(\w+)\s*-?\}\}\s*$`)
 // checkNeeds warns of the first stage that lacks a field. The stages after it would only repeat that.
 func (a *auditor) checkNeeds(query *syntax.LogQuery, unwrap *syntax.Unwrap) {
 	for i, stage := range query.Stages {
-		before := queryOf(query.Matchers, nil, query.Stages[:i]...)
+		before := syntax.QueryOf(query.Matchers, query.Stages[:i]...)
 		var needs [][]need
 		switch stage := stage.(type) {
 		case *syntax.LabelFilterStage:
@@ -123,7 +120,7 @@ func (a *auditor) checkNeeds(query *syntax.LogQuery, unwrap *syntax.Unwrap) {
 		}
 		if s := syntax.SearchIn(stage); s != nil {
 			for k, n := range s.Nodes {
-				if a.lacksAny(a.within(before).query(typed(s, s.Nodes[:k])...), needsOfNode(n)) {
+				if a.lacksAny(a.where(before, s.Texts(s.Nodes[:k])...), needsOfNode(n)) {
 					return
 				}
 			}
@@ -159,7 +156,7 @@ func (a *auditor) lacksAny(reaching *syntax.LogQuery, needs [][]need) bool {
 // checkNeed looks for a field in the lines that reach a stage. Since these may be rare, it also looks at what the
 // earlier stages would make of all lines of the streams.
 func (a *auditor) checkNeed(reaching *syntax.LogQuery, n need) (isMet bool, warning string) {
-	unfiltered := queryOf(reaching.Matchers, nil, slices.DeleteFunc(slices.Clone(reaching.Stages), syntax.IsFilter)...)
+	unfiltered := syntax.QueryOf(reaching.Matchers, slices.DeleteFunc(slices.Clone(reaching.Stages), syntax.IsFilter)...)
 	lastOfAll := a.lastLine(a.having(unfiltered, n))
 	if warning := a.checkStopped(unfiltered, n, lastOfAll); warning != "" {
 		return false, warning
@@ -183,7 +180,7 @@ func (a *auditor) checkNeed(reaching *syntax.LogQuery, n need) (isMet bool, warn
 	if lastOfAll == 0 && a.noNumber(unfiltered, n) == "" {
 		cure = a.explainMissing(reaching, n, sample)
 	}
-	field, _ := fieldOf(reaching, n)
+	field, _ := reaching.FieldOf(n.name)
 	switch {
 	case n.isUnwrapped && len(sample) > 0:
 		return false, fmt.Sprintf("In %s, no line that reaches unwrap has a number in %s. %s",
@@ -207,7 +204,7 @@ func (a *auditor) noNumber(lines *syntax.LogQuery, n need) string {
 	cure := "Extract only the number, or choose another field."
 	if _, err := syntax.ParseSeconds(value); err == nil && n.conversion == "" {
 		cure = fmt.Sprintf("It is a duration: use unwrap duration(%s), or compare it with a duration.", n.name)
-	} else if _, err := conversions[""].parse(value); err == nil {
+	} else if _, err := strconv.ParseFloat(value, 64); err == nil {
 		cure = "It has no unit: use it as a plain number."
 	}
 	return fmt.Sprintf("It has values such as %q. %s", truncate.Prefix(value, 40), cure)
@@ -233,7 +230,7 @@ func (a *auditor) checkStopped(lines *syntax.LogQuery, n need, last int64) strin
 		return ""
 	}
 	// The field of an incident comes later than the other lines of its service.
-	usual := queryOf(slices.DeleteFunc(slices.Clone(lines.Matchers), awaitsTrouble), nil)
+	usual := syntax.QueryOf(slices.DeleteFunc(slices.Clone(lines.Matchers), awaitsTrouble))
 	if habit.first-habitOf(a.counts(usual, last-habitTime, last)).first > max(leastSilence, silenceFactor*habit.pause) {
 		return ""
 	}
@@ -244,7 +241,7 @@ func (a *auditor) checkStopped(lines *syntax.LogQuery, n need, last int64) strin
 	if cure == "" {
 		cure = since.explainMissing(lines, n, since.newest(lines, sampleLines))
 	}
-	field, _ := fieldOf(lines, n)
+	field, _ := lines.FieldOf(n.name)
 	return fmt.Sprintf("The lines go on, but the rule has not found %s in them since %s. %s", field, a.when(last),
 		cmp.Or(cure, "Check whether a release has renamed the field or changed the format."))
 }
@@ -267,33 +264,6 @@ func wasInEveryLine(all, with []engine.Point) bool {
 	return before >= many && after >= many && habitOf(with).length >= 3*leastSilence
 }
 
-// fieldOf returns the field of the lines from which the stages take a label, and the stage that names the label.
-func fieldOf(query *syntax.LogQuery, n need) (field string, by syntax.Stage) {
-	field = n.name
-	for _, stage := range slices.Backward(query.Stages) {
-		copies := syntax.ExtractionsOf(stage)
-		switch s := stage.(type) {
-		case *syntax.Extract:
-			copies = []syntax.Extraction{{Name: s.Label, Expression: s.Name}}
-		case *syntax.LabelFormat:
-			for _, op := range s.Ops {
-				if op.Name == field && !op.Rename {
-					return field, stage
-				}
-				copies = append(copies, syntax.Extraction{Name: op.Name, Expression: op.Value})
-			}
-		case *syntax.RegexpParser, *syntax.PatternParser:
-			if strings.Contains(stage.String(), "<"+field+">") {
-				return field, stage
-			}
-		}
-		if i := slices.IndexFunc(copies, func(e syntax.Extraction) bool { return e.Name == field }); i >= 0 {
-			field = cmp.Or(copies[i].Expression, field)
-		}
-	}
-	return field, nil
-}
-
 var (
 	notLiteral = regexp.MustCompile(`^\| \w+|<\w+>|\\+\w|\[[^]]*]`)
 	longWord   = regexp.MustCompile(`[A-Za-z]{4,}`)
@@ -302,7 +272,7 @@ var (
 // explainMissing returns the likely cure for a field that the stages do not produce, or "" if nothing shows that the
 // lines were meant to have the field. sample has the newest lines of the query.
 func (a *auditor) explainMissing(lines *syntax.LogQuery, n need, sample engine.Streams) string {
-	field, by := fieldOf(lines, n)
+	field, by := lines.FieldOf(n.name)
 	name := searchexpr.NameOf(field)
 	if _, ok := by.(*syntax.LabelFormat); ok {
 		return ""
@@ -330,7 +300,7 @@ func (a *auditor) explainMissing(lines *syntax.LogQuery, n need, sample engine.S
 	switch {
 	case !mayBeJSON:
 		return "The lines are not JSON: change the parser." + example
-	case !n.isSearched && name.Kind == searchexpr.Field && a.within(lines).finds(searchexpr.Phrase(field)+":*"):
+	case !n.isSearched && name.Kind == searchexpr.Field && a.finds(lines, searchexpr.Phrase(field)+":*"):
 		return "A search finds that field in the lines: correct the parser, or add one." + example
 	}
 	return ""
@@ -338,7 +308,7 @@ func (a *auditor) explainMissing(lines *syntax.LogQuery, n need, sample engine.S
 
 // findField looks for a name, or a similar one, among the fields of all lines of some streams.
 func (a *auditor) findField(lines *syntax.LogQuery, name *searchexpr.Name, n need) (cure string) {
-	catalogue, _ := a.run(queryOf(lines.Matchers, nil), engine.CatalogueRequest{}).(engine.Catalogue)
+	catalogue, _ := a.lookUp(syntax.QueryOf(lines.Matchers), engine.CatalogueRequest{}).(engine.Catalogue)
 	for _, f := range catalogue.Fields {
 		switch {
 		case f.Name == name.Label && f.Source != "" && !n.isSearched:

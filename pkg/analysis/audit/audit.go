@@ -1,4 +1,4 @@
-package search
+package audit
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,17 +16,13 @@ import (
 	"logstore/internal/membudget"
 	"logstore/internal/redact"
 	"logstore/internal/truncate"
+	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
 	"logstore/pkg/ruler/rules"
 )
-
-// This file checks a rule against the stored lines. A rule that cannot fire and a rule with nothing to report both have
-// an empty result, so emptiness alone is never a reason for a warning. audit_streams.go looks for evidence in the
-// selectors, audit_fields.go in the stages, audit_levels.go in both, and never_fires.go in the text alone.
 
 const (
 	// auditedTime is how far back lines are looked up.
@@ -34,10 +31,14 @@ const (
 	ReplayedTime = 24 * time.Hour
 	// auditStep is the resolution of the lookups.
 	auditStep = 5 * time.Minute
+	// briefTime bounds all checks that may have to read every line of the week.
+	briefTime = 10 * time.Second
+	// sampleLines is the number of the newest lines from which a cure is guessed.
+	sampleLines = 200
 )
 
-// Audit is the result of AuditRule. Its lists are not nil.
-type Audit struct {
+// Report is the result of Check. Its lists are not nil.
+type Report struct {
 	// Summary says how often an alerting rule would have fired, and Firings when. Replayed is nil if the replay
 	// cannot tell.
 	Summary  string             `json:"summary,omitempty"`
@@ -58,8 +59,8 @@ type Replayed struct {
 	Count int       `json:"count"`
 }
 
-// AuditedRule is a rule with the settings under which the ruler runs it.
-type AuditedRule struct {
+// Rule is a rule with the settings under which the ruler runs it.
+type Rule struct {
 	// Group has only that rule.
 	Group   rules.Group
 	Options rules.Options
@@ -67,45 +68,49 @@ type AuditedRule struct {
 	Range model.Interval
 }
 
-// AuditStore answers the lookups of an audit. *querier.Querier implements it.
-type AuditStore interface {
-	Querier
+// Store answers the lookups of an audit. *querier.Querier implements it.
+type Store interface {
+	search.Querier
 	Series(ctx context.Context, selectors [][]*labels.Matcher, interval model.Interval) ([]labels.Labels, error)
 }
 
 // auditor checks one rule. After the first failed lookup it adds neither facts nor warnings.
 type auditor struct {
-	lookups
-	store AuditStore
+	store    Store
+	interval model.Interval
+	// ctx is the context of the lookups, and err the first of their errors. After it, all lookups are empty.
+	ctx context.Context
+	err error
 	// user is the caller's context. All limits apply to its queries, as they do to those of the ruler.
 	user context.Context
-	out  Audit
+	out  Report
 	// levels has the filters for levels in all queries of the rule.
 	levels []levelFilter
 	// spent is the time that briefly has taken.
 	spent time.Duration
 }
 
-// AuditRule checks a rule against the week before now. It fails only if its expression is no metric query.
-func AuditRule(ctx context.Context, s AuditStore, rule AuditedRule, now time.Time) (Audit, error) {
+// Check checks a rule against the week before now. It fails only if its expression is no metric query.
+func Check(ctx context.Context, s Store, rule Rule, now time.Time) (Report, error) {
 	text := rule.Group.Rules[0].Expr
 	parsed, err := syntax.Parse(text)
 	if err != nil {
-		return Audit{}, err
+		return Report{}, err
 	}
 	expr, ok := parsed.(syntax.SampleExpr)
 	if !ok {
-		return Audit{}, refusal("expected a metric query, but this is a log query")
+		return Report{}, search.RefusalError("expected a metric query, but this is a log query")
 	}
 	oldest, err := s.OldestVisible(ctx)
 	week := model.Interval{Start: max(oldest, now.Add(-auditedTime).UnixNano()), End: now.UnixNano()}
 	a := &auditor{
-		lookups: lookups{querier: s, interval: week, err: err},
-		store:   s,
-		user:    ctx,
-		out:     Audit{Firings: []rules.FiredAlert{}, Facts: []string{}, Warnings: []string{}},
+		store:    s,
+		interval: week,
+		err:      err,
+		user:     ctx,
+		out:      Report{Firings: []rules.FiredAlert{}, Facts: []string{}, Warnings: []string{}},
 	}
-	for _, r := range rangesIn(expr) {
+	for _, r := range syntax.RangesIn(expr) {
 		a.levels = append(a.levels, levelFiltersOf(r.Query)...)
 	}
 
@@ -154,11 +159,26 @@ func (a *auditor) fact(format string, args ...any) { a.add(&a.out.Facts, format,
 
 func (a *auditor) warn(format string, args ...any) { a.add(&a.out.Warnings, format, args...) }
 
+// take runs a check of package search, and adds its findings.
+func (a *auditor) take(check func() (search.Findings, error)) {
+	if a.err != nil {
+		return
+	}
+	found, err := check()
+	for _, text := range found.Facts {
+		a.fact("%s", text)
+	}
+	for _, text := range found.Warnings {
+		a.warn("%s", text)
+	}
+	a.err = err
+}
+
 // briefly runs a check that may have to read all lines of the week. If that fails or takes too long, the audit says
 // what it has not checked, and goes on.
 func (a *auditor) briefly(what string, check func()) {
 	outer, err := a.ctx, a.err
-	ctx, cancel := context.WithTimeout(outer, adviceTime-a.spent)
+	ctx, cancel := context.WithTimeout(outer, briefTime-a.spent)
 	defer cancel()
 	a.ctx = ctx
 	start := time.Now()
@@ -191,6 +211,8 @@ func (a *auditor) period() string {
 
 func visiblePeriod(nanos int64) string { return "the last " + roughly(nanos) + " (max_query_lookback)" }
 
+func decimal(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+
 func roughly(nanos int64) string {
 	length := time.Duration(max(0, nanos))
 	for _, unit := range []time.Duration{time.Hour, time.Minute, time.Second} {
@@ -220,8 +242,8 @@ func awaitedSilence(expr syntax.SampleExpr) map[syntax.Expr]bool {
 			if e.Op == "unless" {
 				syntax.Walk(e.Right, mark)
 			}
-			if value, op, limit := comparisonOf(e); withoutZeros(value) != value && holdsFor(0, op, limit) {
-				syntax.Walk(withoutZeros(value), mark)
+			if value, op, limit := comparisonOf(e); search.WithoutZeros(value) != value && holdsFor(0, op, limit) {
+				syntax.Walk(search.WithoutZeros(value), mark)
 			}
 		}
 	})
@@ -231,7 +253,7 @@ func awaitedSilence(expr syntax.SampleExpr) map[syntax.Expr]bool {
 // checkRange checks the lines of one aggregation.
 func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bool) {
 	matchers, streams := a.streamsOf(r.Query)
-	selector := truncate.Short(Selector(matchers))
+	selector := truncate.Short(search.Selector(matchers))
 	if len(matchers) == 0 || len(matchers) == 1 && syntax.IsAllStreams(matchers[0]) {
 		selector = "It"
 	}
@@ -246,18 +268,40 @@ func (a *auditor) checkRange(r *syntax.RangeAggregation, mayBeSilent, mayStop bo
 			a.fact("The last line%s is from %s.", describeFilters(r.Query), a.when(last))
 		}
 	}
-	own := queryOf(matchers, nil, r.Query.Stages...)
+	own := syntax.QueryOf(matchers, r.Query.Stages...)
 	var isRespelt bool
 	if !mayBeSilent {
 		a.briefly("the spelling of their levels", func() { isRespelt = a.warnOfLevel(r.Query, last) })
 	}
-	a.briefly("fields that a label hides", func() { a.checkHiddenFields(r.Query, matchers) })
+	a.briefly("fields that a label hides", func() {
+		a.take(func() (search.Findings, error) {
+			return search.CheckHiddenFields(a.ctx, a.store, a.interval, r.Query, matchers)
+		})
+	})
 	namesMetadata := a.warnOfMetadata(r.Query.Matchers, streams)
 	if mayBeSilent || isRespelt || namesMetadata || !a.checkStreams(matchers, len(streams) > 0, mayStop) {
 		return
 	}
 	a.checkNeeds(own, r.Unwrap)
-	a.checkUnits(own)
+	a.take(func() (search.Findings, error) { return search.CheckUnits(a.ctx, a.store, a.interval, own) })
+}
+
+// checkComparisons checks the comparisons of each query of a rule once.
+func (a *auditor) checkComparisons(expr syntax.SampleExpr) {
+	var checked []string
+	for _, r := range syntax.RangesIn(expr) {
+		text := r.Query.String()
+		if slices.Contains(checked, text) {
+			continue
+		}
+		checked = append(checked, text)
+		a.ctx = querier.WithInternalQueries(a.user, text)
+		a.briefly("values that its comparisons cannot read", func() {
+			a.take(func() (search.Findings, error) {
+				return search.CheckComparisons(a.ctx, a.store, a.interval, r.Query)
+			})
+		})
+	}
 }
 
 // describeFilters returns the words that tell the lines of a query from other lines of its streams.
@@ -274,78 +318,6 @@ func describeFilters(query *syntax.LogQuery) string {
 		return ""
 	}
 	return " with " + truncate.Short(strings.Join(filters, " "))
-}
-
-// lastLine returns the time of the newest line of a query, or 0.
-func (a *auditor) lastLine(query *syntax.LogQuery) int64 {
-	for _, stream := range a.newest(query, 1) {
-		return stream.Entries[0].Timestamp
-	}
-	return 0
-}
-
-// within returns the lookups for terms that continue a query.
-func (a *auditor) within(query *syntax.LogQuery) *lookups {
-	a.selector = query.String()
-	return &a.lookups
-}
-
-// checkUnits warns of the comparisons and measurements of a query that rest on a guessed unit.
-func (a *auditor) checkUnits(query *syntax.LogQuery) {
-	for at, stage := range query.Stages {
-		before := queryOf(query.Matchers, nil, query.Stages[:at]...)
-		if x, ok := stage.(*syntax.Extract); ok && x.ReadsUnit() {
-			a.checkDurations(before, nil)
-		}
-		s := syntax.SearchIn(stage)
-		for i := 0; s != nil && i < len(s.Nodes); i++ {
-			others := slices.Delete(typed(s, s.Nodes), i, i+1)
-			for _, leaf := range distinctLeaves(s.Nodes[i]) {
-				if !isField(leaf.Term) {
-					continue
-				}
-				switch k := slices.IndexFunc(leaf.Term.Tests, hasUnit); {
-				case k >= 0 && leaf.Term.IsDuration():
-					a.checkDurations(before, others)
-				case k >= 0:
-					c := check{adviser: a.adviser(before), term: leaf.Term, test: &leaf.Term.Tests[k], others: others}
-					c.parsed = &Query{search: s}
-					c.checkNumbers()
-					for _, note := range c.advice.Notes {
-						a.warn("%s To rule out a guess, compare with a number without a unit.", note)
-					}
-				}
-			}
-		}
-	}
-}
-
-func hasUnit(t searchexpr.Test) bool {
-	return len(t.Bounds) > 0 && t.Bounds[len(t.Bounds)-1].Unit != searchexpr.Plain
-}
-
-// adviser returns an adviser for terms that continue a query.
-func (a *auditor) adviser(query *syntax.LogQuery) *adviser {
-	return &adviser{
-		lookups: *a.within(query),
-		advice:  &Advice{},
-		first:   firstLines{searched: a.interval},
-		samples: map[string][]serviceSample{},
-	}
-}
-
-func (a *auditor) checkDurations(query *syntax.LogQuery, terms []string) {
-	check := a.adviser(query)
-	samples, err := check.sampleServices(check.lookups, terms) // The check finds them in its cache.
-	a.err = cmp.Or(a.err, err)
-	check.checkDurations(check.lookups, terms, true)
-	for _, note := range check.advice.Notes {
-		if note == partlyCheckedNote(len(samples)) { // It is no evidence against the rule.
-			a.fact("%s", note)
-		} else {
-			a.warn("%s", note)
-		}
-	}
 }
 
 // ask runs a metric query as the caller. An error that the ruler would get, too, is the failure. Any other error ends
@@ -400,13 +372,13 @@ func (a *auditor) warnOfFailure(expr syntax.SampleExpr, failure error, period st
 func (a *auditor) lastError(r *syntax.RangeAggregation) string {
 	query, place := r.Query, ""
 	if u := r.Unwrap; u != nil && !u.IsTimestamp() && u.Conversion != syntax.ConversionHash {
-		query = withStages(query, isAnyNumber(u.Label, u.Conversion))
+		query = syntax.WithStages(query, isAnyNumber(u.Label, u.Conversion))
 		place = " before or in unwrap " + u.Label
 		for _, filter := range u.Filters {
-			query = withStages(query, &syntax.LabelFilterStage{Filter: filter})
+			query = syntax.WithStages(query, &syntax.LabelFilterStage{Filter: filter})
 		}
 	}
-	for _, stream := range a.newest(withStages(query, labelIs(labels.MatchNotEqual, errorLabel, "")), 1) {
+	for _, stream := range a.newest(syntax.WithStages(query, syntax.LabelIs(labels.MatchNotEqual, errorLabel, "")), 1) {
 		entry := &stream.Entries[0]
 		return fmt.Sprintf("%s%s, last at %s for the line %q",
 			stream.Labels.Get(errorLabel), place, a.when(entry.Timestamp), truncate.Prefix(entry.Line, 80))

@@ -1,4 +1,4 @@
-package search
+package audit
 
 import (
 	"context"
@@ -23,8 +23,8 @@ import (
 	"logstore/pkg/ruler/rules"
 )
 
-func alertOn(expr string) AuditedRule {
-	return AuditedRule{
+func alertOn(expr string) Rule {
+	return Rule{
 		Group: rules.Group{Name: "g", Rules: []rules.Rule{{Alert: "A", Expr: expr}}},
 		Options: rules.Options{
 			ExternalURL:     &url.URL{},
@@ -35,7 +35,7 @@ func alertOn(expr string) AuditedRule {
 }
 
 // notified runs a ruler over the rule's range, and returns the times in the notifications that it sends.
-func (s *store) notified(rule AuditedRule) (fired []string) {
+func (s *store) notified(rule Rule) (fired []string) {
 	e := rules.NewEvaluator(rule.Group, rule.Options)
 	start, end := time.Unix(0, rule.Range.Start).UTC(), time.Unix(0, rule.Range.End)
 	offset := rule.Options.OffsetOf(&rule.Group)
@@ -108,7 +108,7 @@ func TestReplayHasTheTimesOfARuler(t *testing.T) {
 		maxSeries := []int{0, 2}[rng.IntN(2)]
 		rule.Options.MaxSeries = func() int { return maxSeries }
 
-		audit, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+		audit, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 		require.NoError(t, err)
 		require.Empty(t, audit.Unchecked)
 		var got []string
@@ -144,7 +144,7 @@ func TestReplayOfManyFirings(t *testing.T) {
 }
 
 // manyPeers has 400 series that stay in the window of its rule all day.
-func manyPeers(t *testing.T) (*store, AuditedRule) {
+func manyPeers(t *testing.T) (*store, Rule) {
 	s := newStore(t, inBucket)
 	for i := range 400 {
 		s.addAt(s.interval.End-int64(24*time.Hour), "auth", fmt.Sprint("peer=", i))
@@ -153,7 +153,7 @@ func manyPeers(t *testing.T) (*store, AuditedRule) {
 }
 
 // requireNewestPart requires that an audit has replayed only the end of the last day, and says so.
-func (s *store) requireNewestPart(got Audit) {
+func (s *store) requireNewestPart(got Report) {
 	s.t.Helper()
 	require.Empty(s.t, got.Unchecked)
 	require.Empty(s.t, got.Warnings)
@@ -167,14 +167,14 @@ func TestReplayIsBounded(t *testing.T) {
 	testshort.Skip(t)
 	s, rule := manyPeers(t)
 	rule.Group.Interval = rules.Duration(30 * time.Second)
-	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	got, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	s.requireNewestPart(got)
 	require.Regexp(t, "fired 400 times.* still firing, with 400 alerts", got.Summary)
 	require.Regexp(t, "highest value in the last day", got.Facts)
 
 	rule.Group.Rules[0].Labels = map[string]string{"size": "{{ $value }}"}
-	expanded, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	expanded, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	s.requireNewestPart(expanded)
 	require.Greater(t, expanded.Replayed.Since, got.Replayed.Since, "such a label may be expanded for each sample")
@@ -185,16 +185,16 @@ func TestReplayOfADailyRule(t *testing.T) {
 	s.addAt(s.interval.End+int64(3*time.Hour), "shop", "ERROR")
 	rule := alertOn(`sum(count_over_time({service_name="shop"} [1d])) > 0`)
 	rule.Group.Interval = rules.Duration(24 * time.Hour)
-	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(187*time.Minute))
+	got, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(187*time.Minute))
 	require.NoError(t, err)
 	require.Contains(t, got.Summary, "Its condition holds now", "the line has come after the last evaluation")
 
-	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(28*time.Hour))
+	got, err = Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(28*time.Hour))
 	require.NoError(t, err)
 	require.Contains(t, got.Summary, "fired once")
 
 	rule.Group.Rules[0].For = rules.Duration(5 * time.Minute)
-	got, err = AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(28*time.Hour))
+	got, err = Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End).Add(28*time.Hour))
 	require.NoError(t, err)
 	require.Contains(t, got.Summary, "cannot tell", "its wait may have begun before the replay")
 }
@@ -204,10 +204,10 @@ func TestReplaySettings(t *testing.T) {
 	for i := range 60 { // The burst lies across a multiple of five minutes.
 		s.addAt(s.interval.End-int64(31*time.Minute)+int64(i)*int64(2*time.Second)+1, "shop", "ERROR")
 	}
-	audit := func(change func(*rules.Group)) Audit {
+	audit := func(change func(*rules.Group)) Report {
 		rule := alertOn(`sum(count_over_time({service_name="shop"} [5m])) > 50`)
 		change(&rule.Group)
-		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+		got, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 		require.NoError(t, err)
 		require.Empty(t, got.Warnings)
 		require.NotNil(t, got.Firings)
@@ -251,7 +251,7 @@ func TestReplayStaysWithinItsMemory(t *testing.T) {
 	budget := membudget.New(limit, limit)
 	ctx, _, leave := budget.Enter(s.ctx)
 	defer leave()
-	got, err := AuditRule(ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	got, err := Check(ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	s.requireNewestPart(got)
 	require.Contains(t, got.Summary, "fired 400 times")
@@ -260,7 +260,7 @@ func TestReplayStaysWithinItsMemory(t *testing.T) {
 
 // slowStore takes five seconds for each metric query over a range, and notes the shortest of these ranges.
 type slowStore struct {
-	AuditStore
+	Store
 	shortest time.Duration
 }
 
@@ -269,7 +269,7 @@ func (s *slowStore) Query(ctx context.Context, req engine.Request) (engine.Resul
 		time.Sleep(5 * time.Second)
 		s.shortest = min(s.shortest, time.Duration(metric.End-metric.Start))
 	}
-	return s.AuditStore.Query(ctx, req)
+	return s.Store.Query(ctx, req)
 }
 
 func TestReplayEndsInTime(t *testing.T) {
@@ -279,8 +279,8 @@ func TestReplayEndsInTime(t *testing.T) {
 		rule := alertOn(`sum(count_over_time({service_name="shop"} [7h])) > 0`)
 		ctx, cancel := context.WithTimeout(s.ctx, 25*time.Second)
 		defer cancel()
-		store := &slowStore{AuditStore: s.querier, shortest: ReplayedTime}
-		got, err := AuditRule(ctx, store, rule, time.Unix(0, s.interval.End))
+		store := &slowStore{Store: s.querier, shortest: ReplayedTime}
+		got, err := Check(ctx, store, rule, time.Unix(0, s.interval.End))
 		require.NoError(t, err)
 		s.requireNewestPart(got)
 		require.GreaterOrEqual(t, store.shortest, 7*time.Hour)
@@ -294,7 +294,7 @@ func TestLinesBetweenTheWindowsOfAReplay(t *testing.T) {
 	rule := alertOn(`sum(count_over_time({service_name="shop"} [5m])) > 0`)
 	for interval, count := range map[time.Duration]int{5 * time.Minute: 1, time.Hour: 0} {
 		rule.Group.Interval = rules.Duration(interval)
-		got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+		got, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 		require.NoError(t, err)
 		require.Equal(t, count, got.Replayed.Count)
 		require.Equal(t, count == 0, slices.Contains(got.Facts, gaps))
@@ -313,7 +313,7 @@ func TestSeriesLimitIsCheckedIfAReplayIsTooLarge(t *testing.T) {
 	rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | logfmt [1m])) > 0`)
 	rule.Group.Rules[0].Labels = map[string]string{"a": "{{ $value }}", "b": "{{ $value }}", "c": "{{ $value }}"}
 	rule.Options.MaxSeries = func() int { return lim.MaxQuerySeries }
-	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	got, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	require.Contains(t, got.Summary, "Only the time since")
 	require.Regexp(t, "max_query_series is 10", got.Warnings)
@@ -322,7 +322,7 @@ func TestSeriesLimitIsCheckedIfAReplayIsTooLarge(t *testing.T) {
 
 // downAfterFailure cannot run the metric queries that follow a failed one.
 type downAfterFailure struct {
-	AuditStore
+	Store
 	hasFailed bool
 }
 
@@ -330,7 +330,7 @@ func (s *downAfterFailure) Query(ctx context.Context, req engine.Request) (engin
 	if _, isMetric := req.(engine.MetricRequest); isMetric && s.hasFailed {
 		return engine.Result{}, errors.New("the bucket is down")
 	}
-	res, err := s.AuditStore.Query(ctx, req)
+	res, err := s.Store.Query(ctx, req)
 	s.hasFailed = s.hasFailed || err != nil
 	return res, err
 }
@@ -340,7 +340,7 @@ func TestFailureIsReportedIfTheRestOfAReplayCannotRun(t *testing.T) {
 	s.addAt(s.interval.End-int64(5*time.Hour), "shop", "panic: boom")
 	s.addAt(s.interval.End-int64(time.Minute), "shop", `{"a":1}`)
 	rule := alertOn(`sum by (a) (count_over_time({service_name="shop"} | json [1m])) > 0`)
-	got, err := AuditRule(s.ctx, &downAfterFailure{AuditStore: s.querier}, rule, time.Unix(0, s.interval.End))
+	got, err := Check(s.ctx, &downAfterFailure{Store: s.querier}, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	require.NotEmpty(t, got.Unchecked)
 	require.Regexp(t, "It failed in the last day.*panic: boom", got.Warnings)
@@ -360,7 +360,7 @@ func TestLowCountsOfPartlyHiddenWindowsAreNoFailure(t *testing.T) {
 	store := shortLookback{s.querier, now.Add(-lookback).UnixNano()}
 	for _, window := range []string{"30m", "1h", "7d"} {
 		rule := alertOn(`sum by (peer) (count_over_time({service_name="auth"} | json [` + window + `])) < 4`)
-		got, err := AuditRule(s.ctx, store, rule, now)
+		got, err := Check(s.ctx, store, rule, now)
 		require.NoError(t, err)
 		require.Empty(t, got.Warnings, window)
 		require.Empty(t, got.Unchecked, window)
@@ -382,14 +382,14 @@ func TestShortJobsInPartlyHiddenWindowsAreNoFailure(t *testing.T) {
 	}
 	store := shortLookback{s.querier, now.Truncate(time.Hour).Add(-12*time.Hour - 30*time.Minute).UnixNano()}
 	const last = `max_over_time({service_name="auth"} |= %q | json | unwrap __timestamp__ [7d]) by (peer)`
-	got, err := AuditRule(s.ctx, store, alertOn(fmt.Sprintf(last+" unless "+last, "started", "succeeded")), now)
+	got, err := Check(s.ctx, store, alertOn(fmt.Sprintf(last+" unless "+last, "started", "succeeded")), now)
 	require.NoError(t, err)
 	require.Empty(t, got.Warnings)
 	require.Empty(t, got.Unchecked)
 }
 
 // withoutSeries cannot list streams.
-type withoutSeries struct{ AuditStore }
+type withoutSeries struct{ Store }
 
 func (withoutSeries) Series(context.Context, [][]*labels.Matcher, model.Interval) ([]labels.Labels, error) {
 	return nil, errors.New("too many streams")
@@ -399,7 +399,7 @@ func TestReplayRunsAlthoughALookupHasFailed(t *testing.T) {
 	s := newStore(t, inBucket)
 	s.addAt(s.interval.End-int64(time.Hour), "shop", "ERROR")
 	rule := alertOn(`sum(count_over_time({service_name="shop"} [5m])) > 0`)
-	got, err := AuditRule(s.ctx, withoutSeries{s.querier}, rule, time.Unix(0, s.interval.End))
+	got, err := Check(s.ctx, withoutSeries{s.querier}, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	require.Equal(t, "too many streams", got.Unchecked)
 	require.Len(t, got.Firings, 1)
@@ -413,7 +413,7 @@ func TestReplayOfAWeekOmitsPartlyHiddenWindows(t *testing.T) {
 	}
 	rule := alertOn(`sum(count_over_time({service_name="shop"} [6h])) < 5`)
 	rule.Range = week
-	got, err := AuditRule(s.ctx, shortLookback{s.querier, week.Start}, rule, time.Unix(0, week.End))
+	got, err := Check(s.ctx, shortLookback{s.querier, week.Start}, rule, time.Unix(0, week.End))
 	require.NoError(t, err)
 	require.Equal(t, "It would not have fired in the last 6d18h (max_query_lookback).", got.Summary)
 }
@@ -423,7 +423,7 @@ func TestFailingRecordingRuleIsNotSaidToSkipLines(t *testing.T) {
 	s.addAt(s.interval.End-int64(time.Minute), "shop", "panic: boom")
 	rule := alertOn(`sum by (a) (count_over_time({service_name="shop"} | json [5m]))`)
 	rule.Group.Rules[0].Alert, rule.Group.Rules[0].Record = "", "lines"
-	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	got, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	require.Regexp(t, "panic: boom.*A recording rule fails on such lines", got.Warnings)
 }
@@ -435,7 +435,7 @@ func TestTemplatesLimitOnlyTheSamplesThatTheyExpand(t *testing.T) {
 	for i := range 6 {
 		rule.Group.Rules[0].Labels[fmt.Sprint("l", i)] = "{{ $value }}"
 	}
-	got, err := AuditRule(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
+	got, err := Check(s.ctx, s.querier, rule, time.Unix(0, s.interval.End))
 	require.NoError(t, err)
 	require.Empty(t, got.Unchecked)
 }
