@@ -6,7 +6,8 @@ import (
 	"path/filepath"
 
 	"logstore/pkg/config"
-	"logstore/pkg/ingester"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/memberdir"
 )
 
 var errHiddenData = errors.New("/etc/loki/local-config.yaml was replaced in this image, and using it would hide the " +
@@ -17,23 +18,19 @@ var errHiddenData = errors.New("/etc/loki/local-config.yaml was replaced in this
 // checkCopiedConfig returns an error if the store has run on its defaults in dir, and has lines there that it would
 // not find with the configuration.
 func checkCopiedConfig(cfg *config.Config, dir string) error {
-	has := func(pattern string) bool {
-		found, _ := filepath.Glob(filepath.Join(dir, pattern)) // Only a bad pattern is an error.
-		return len(found) > 0
-	}
+	data := memberdir.Dir{Prefix: dir, WAL: filepath.Join(dir, memberdir.DefaultWAL)}
 	keeps := func(configured, name string) bool {
 		abs, _ := filepath.Abs(configured) // After an error it is no directory.
 		return abs == filepath.Join(dir, name)
 	}
 	// With the same prefix, the record of the schema refuses a configuration that hides chunks.
-	hidesChunks := !keeps(cfg.Storage.Filesystem.Directory, "chunks") ||
-		has("schema.json") && !keeps(cfg.Common.PathPrefix, "")
-	if hidesChunks && has("chunks/fake/*/*") {
+	hidesChunks := !keeps(cfg.Storage.Filesystem.Directory, memberdir.DefaultChunks) ||
+		data.HasSchema() && !keeps(cfg.Common.PathPrefix, "")
+	if hidesChunks && data.HasDefaultChunks() {
 		return errHiddenData
 	}
-	anyTime := func(int64, int64) bool { return true }
-	if !keeps(cfg.Ingester.WAL.Dir, "wal") {
-		if found, _ := ingester.HasUnflushed(context.Background(), filepath.Join(dir, "wal"), anyTime); found {
+	if !keeps(cfg.Ingester.WAL.Dir, memberdir.DefaultWAL) {
+		if found, _ := data.HasUnflushed(context.Background(), fsck.AllDays); found {
 			return errHiddenData
 		}
 	}

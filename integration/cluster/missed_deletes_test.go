@@ -112,6 +112,19 @@ func TestReturningMemberBringsBackNoDeletedLine(t *testing.T) {
 // index file that was not uploaded.
 func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	t.Parallel()
+	restoreOldDisk(t, func(old, disk string) { require.NoError(t, os.Rename(old, disk)) })
+}
+
+// TestCopiedDiskBringsBackNoDeletedLine restores that disk without its file times, and with the lock as the last file.
+func TestCopiedDiskBringsBackNoDeletedLine(t *testing.T) {
+	t.Parallel()
+	restoreOldDisk(t, func(old, disk string) {
+		require.NoError(t, exec.Command("cp", "-R", old, disk).Run())
+		require.NoError(t, os.Chtimes(filepath.Join(disk, "wal/lock"), time.Time{}, time.Now()))
+	})
+}
+
+func restoreOldDisk(t *testing.T, restore func(old, disk string)) {
 	dir := t.TempDir()
 	disk, bucket := filepath.Join(dir, "disk"), filepath.Join(dir, "bucket")
 	p := harness.NewProcess(t, dir,
@@ -144,12 +157,12 @@ func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	p.Start()
 	require.Equal(t, []string{"kept 1", "kept 2", "secret 3"}, o.lines(p))
 	require.NoError(t, p.Stop())
-	require.NoFileExists(t, filepath.Join(disk, "wal/deletes-applied"), "a rollback would leave it outdated")
+	require.NoFileExists(t, filepath.Join(disk, "wal/deletes-applied"), "no line is left")
 
 	// These records would hide the lines of the old chunk for some minutes.
 	require.NoError(t, os.RemoveAll(filepath.Join(bucket, "__logstore__/deletes/replaced")))
 	require.NoError(t, os.RemoveAll(disk))
-	require.NoError(t, os.Rename(disk+".old", disk))
+	restore(disk+".old", disk)
 	p.Start()
 	require.Equal(t, []string{"kept 1", "kept 2", "secret 3"}, o.lines(p))
 	o.push(p, "secret 4")
@@ -158,33 +171,31 @@ func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	require.Equal(t, []string{"kept 1", "kept 2", "secret 3", "secret 4"}, o.lines(p))
 }
 
-// TestOutdatedNoteCostsNoLine gives a crashed member the note of an earlier run, as a release that ignores it would.
-func TestOutdatedNoteCostsNoLine(t *testing.T) {
+// TestRunAsSingleStoreCostsNoLine lets a single store process a request on the disk of a crashed member.
+func TestRunAsSingleStoreCostsNoLine(t *testing.T) {
 	t.Parallel()
-	p := harness.NewProcess(t, t.TempDir(), append(asMember(t), hastyDeletes...)...)
+	p := harness.NewProcess(t, t.TempDir(), hastyDeletes...)
+	single, member := p.Args, slices.Concat(p.Args, asMember(t))
 	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
 	note := filepath.Join(p.Dir, "data/wal/deletes-applied")
+	p.Args = member
 	p.Start()
 	o.push(p, "secret 1", "kept 1")
 	p.Kill()
-	require.NoError(t, exec.Command("cp", "-a", note, note+".old").Run())
 
-	// A start that fails is no other release.
-	args := p.Args
-	p.Args = append(slices.Clone(args), "-local.chunk-directory="+filepath.Join(note+".old", "chunks"))
-	p.Launch()
-	require.NotZero(t, p.Wait(time.Minute))
+	// A start that fails leaves the note.
+	p.Args = append(slices.Clone(member), "-local.chunk-directory="+filepath.Join(note, "chunks"))
 	p.Launch()
 	require.NotZero(t, p.Wait(time.Minute))
 	require.FileExists(t, note)
 
-	p.Args = args
+	p.Args = single
 	p.Start()
 	o.deleteSecrets(p)
 	o.awaitProcessed(p)
 	o.push(p, "secret 2")
 	p.Kill()
-	require.NoError(t, os.Rename(note+".old", note))
+	p.Args = member
 	p.Start()
 	require.Equal(t, []string{"kept 1", "secret 2"}, o.lines(p))
 }

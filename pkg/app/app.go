@@ -49,6 +49,7 @@ import (
 	"logstore/pkg/push/discards"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/tail"
+	"logstore/pkg/retention"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
@@ -56,7 +57,9 @@ import (
 	"logstore/pkg/savedqueries"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
+	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/inventory"
+	"logstore/pkg/store/memberdir"
 	"logstore/pkg/syslog"
 	"logstore/pkg/wal"
 )
@@ -124,10 +127,9 @@ type App struct {
 	unshared *unsharedState
 	// mayMissDeletes is set until the peers are expected to send this member their new delete requests.
 	mayMissDeletes atomic.Bool
-	// deletesNote is nil without a write-ahead log.
-	deletesNote *deletesNote
-	// unreadLokiWALs are the logs of Loki that are damaged, or not yet replayed.
-	unreadLokiWALs atomic.Pointer[[]unreadLokiWAL]
+	// deletesNote is nil in a single store, and without a write-ahead log.
+	deletesNote *memberdir.DeletesNote
+	recovery    *memberdir.Recovery
 	// tasks run in the background for requests that do not wait for them.
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
@@ -242,11 +244,29 @@ func (a *App) newIngester() error {
 		deps.IsReplicated = func() bool { return a.ring.Healthy() > 1 }
 	}
 	var err error
-	a.ingester, err = ingester.New(a.set.Ingester, deps)
-	if err == nil {
-		a.serveMembers()
+	if a.ingester, err = ingester.New(a.set.Ingester, deps); err != nil {
+		return err
 	}
-	return err
+	a.serveMembers()
+	index, _ := a.buckets.Index() // newStorage has opened both.
+	chunks, _ := a.buckets.Chunks()
+	a.recovery = &memberdir.Recovery{
+		Ingester: a.ingester,
+		Config:   a.set.Ingester,
+		Member:   a.ring.Self().ID,
+		Bucket:   fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.Ingester.WALDir},
+		Store:    skipIndexingWriter{a.store, a.logger},
+		Shipper:  a.shipper,
+		Requests: a.requests,
+		Frozen:   a.set.Deletes.Frozen,
+		Policy:   func() retention.Policy { return a.set.Compactor.Policy(a.limits) },
+		Logger:   a.logger,
+	}
+	return nil
+}
+
+func (a *App) runIngester(ctx context.Context) error {
+	return a.recovery.RunAfter(ctx, memberdir.FindLokiWALs(a.cfg.LokiDirectories()))
 }
 
 func (a *App) newDistributor() error {
@@ -268,7 +288,7 @@ func (a *App) newDistributor() error {
 		deps.Ledger, deps.ZoneAware, deps.FreeBytes = a.ledger, a.set.Ring.ZoneAware, a.freeForHints
 	}
 	if a.distributor, err = distributor.New(a.set.Distributor, deps); err == nil {
-		a.watermarks.Track(a.rpcServer, memoryAndLokiWALs{a.ingester, a}, a.shipper, a.distributor)
+		a.watermarks.Track(a.rpcServer, a.recovery, a.shipper, a.distributor)
 	}
 	return err
 }
@@ -394,7 +414,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("ingest rules", server.IfAny(a.ingestRules != nil, a.runIngestRules))
 	parts.Start("caches", a.caches.run)
 	a.startState(ctx)
-	a.ledger.Register(ctx, a.hasLocalLines())
+	a.ledger.Register(ctx, a.writes() && a.recovery.HasLocalLines())
 	parts.Start("ring", a.ring.Run)
 	parts.Start("peers", a.runPeers)
 	a.readDeletes(ctx)

@@ -98,12 +98,6 @@ func (r ringWithoutStopped) Readable(dst []ring.Member) []ring.Member {
 	return append(dst, r.a.ledger.Members()...)
 }
 
-// hasLocalLines reports whether the last run may have left lines on the disk that are not in the bucket.
-func (a *App) hasLocalLines() bool {
-	uploaded := a.shipper.UploadBarrier()
-	return a.writes() && (a.ingester.HasLogged() || !uploaded())
-}
-
 // runPeers pings the other members, and keeps the ledger up to date, until ctx ends.
 func (a *App) runPeers(ctx context.Context) error {
 	ledger := make(chan error, 1)

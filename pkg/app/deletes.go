@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -8,9 +9,11 @@ import (
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/deletes"
+	"logstore/pkg/ingester"
 	"logstore/pkg/logql"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store"
+	"logstore/pkg/store/memberdir"
 )
 
 var (
@@ -41,8 +44,31 @@ func (a *App) newDeletes() (err error) {
 		a.deletes = a.requests
 		a.mayMissDeletes.Store(a.set.Clustered)
 	}
-	a.openDeletesNote()
+	if a.writes() {
+		a.deletesNote = a.walDir().OpenDeletesNote(memberdir.NoteConfig{
+			Requests:  a.requests,
+			Frozen:    cfg.Frozen,
+			Clustered: a.set.Clustered,
+			Logger:    a.logger,
+		})
+	}
 	return err
+}
+
+// onDeleteProcessed implements deletes.Deps.Processed.
+func (a *App) onDeleteProcessed() {
+	if a.writes() && a.ingester.State() == ingester.Running {
+		a.deletesNote.Raise(a.requests.LastProcessed())
+	}
+}
+
+// applyMissedDeletes removes the lines of the requests that were processed without this member.
+func (a *App) applyMissedDeletes(ctx context.Context) error {
+	if a.deletesNote == nil {
+		return nil
+	}
+	awaitedFor := cmp.Or(a.cfg.Logstore.ForgetAfter, a.awaitDeadFor())
+	return a.recovery.ApplyMissedDeletes(ctx, a.deletesNote, awaitedFor, a.distributor.DropHints)
 }
 
 // purgeCaches empties the caches on the disk that have values of lines. Copies of index files go with their objects.

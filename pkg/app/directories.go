@@ -9,13 +9,12 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/prometheus/prometheus/tsdb/fileutil"
-
 	"logstore/internal/diskbudget"
 	"logstore/internal/redact"
 	"logstore/internal/server"
 	"logstore/pkg/config"
 	"logstore/pkg/objstore"
+	"logstore/pkg/store/memberdir"
 )
 
 // ownerBucket is the owner of a filesystem store in the budget of the disk.
@@ -111,19 +110,19 @@ func (a *App) warnOfDirectories() {
 	}
 }
 
-// lockWAL locks the directory of the write-ahead log: two processes in one would mix their records and drop each
-// other's.
+func (a *App) walDir() memberdir.Dir { return memberdir.Dir{WAL: a.set.Ingester.WALDir} }
+
+// lockWAL locks the directory of the write-ahead log.
 func (a *App) lockWAL() error {
 	dir := a.set.Ingester.WALDir
 	if dir == "" {
 		return nil
 	}
-	held, _, err := fileutil.Flock(walLockPath(dir))
+	held, err := a.walDir().Lock()
 	switch {
 	case err == nil:
 		a.unlock = held.Release
-		dropOutdatedDeletesNote(dir)
-		a.signWALLock()
+		a.walDir().Sign(a.indexPlaces)
 		return nil
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("the directory of the write-ahead log %s (ingester.wal.dir) cannot be written by user %d: %w",

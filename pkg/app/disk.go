@@ -7,14 +7,12 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/retention"
+	"logstore/pkg/store/memberdir"
 )
 
 // rulerWALShare is the share of its volume that bounds the log of each tenant's recorded samples. No flush empties that
 // log, so it has to leave room for pushes.
 const rulerWALShare = 0.1
-
-// pendingDirectory, under common.path_prefix, has the markers of the index files that are not uploaded.
-const pendingDirectory = "pending-index"
 
 // newDisk builds the budget of the disks, and puts it into the settings of the components that follow.
 func (a *App) newDisk() error {
@@ -46,7 +44,7 @@ func (a *App) newDisk() error {
 	}
 	set.Store.SkipIndexes.Budget, set.Querier.Columns.Budget = a.disk, a.disk
 	if prefix := a.cfg.Common.PathPrefix; prefix != "" {
-		set.Index.PendingDirectory = filepath.Join(prefix, pendingDirectory)
+		set.Index.PendingDirectory = filepath.Join(prefix, memberdir.PendingIndex)
 	}
 	return nil
 }

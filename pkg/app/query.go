@@ -40,7 +40,7 @@ func (a *App) newQuerier() error {
 	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.sourcesReady} // writes of the replay are not counted
 	written.Readable, written.Index, written.MissedUploads = a.ring.Readable, a.shipper, a.store.SkipIndexes().ListAgain
 	if a.writes() {
-		written.Unindexed = a.unindexed
+		written.Unindexed = a.recovery.Unindexed
 		written.Serve(a.rpcServer)
 	} else {
 		written.Log = nil

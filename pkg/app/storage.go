@@ -41,7 +41,7 @@ func (a *App) newStorage() error {
 		Logger: a.logger.With("component", "compactor"),
 	}
 	a.indexPlaces = a.inventory.Bucket.IndexPlaces()
-	a.signWALLock()
+	a.walDir().Sign(a.indexPlaces)
 	a.notices = leader.NewWatch(a.set.Compactor.Leader(), index, a.logger.With("component", "compactor"))
 	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{

@@ -50,7 +50,7 @@ func (a *App) sourcesReady() error {
 		return a.ring.Ready()
 	}
 	if err := a.ingester.Ready(); err != nil {
-		return cmp.Or(a.lokiWALsReplayed(), err)
+		return cmp.Or(a.recovery.LokiWALsReplayed(), err)
 	}
 	return nil
 }

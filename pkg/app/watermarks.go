@@ -19,7 +19,7 @@ func (a *App) newWatermarks() {
 		Awaited:        func(ctx context.Context) ([]string, error) { return a.ledger.Awaited(ctx) },
 		Passed:         func() time.Time { return time.Time{} },
 		BeforeFlush:    func() {},
-		AfterFlush:     a.onBarrierFlushed,
+		AfterFlush:     a.deletesNote.BarrierFlushed,
 		PeerHandedOver: func() { a.ledger.PeerHandedOver() },
 	}
 	if a.deletes != nil {
@@ -52,7 +52,7 @@ func (a *App) reportStop(ctx context.Context) {
 		return
 	}
 	if !a.watermarks.Empty() {
-		a.advanceDeletesNote(time.Now())
+		a.deletesNote.Advance(time.Now())
 		a.ledger.StopUnfinished(ctx)
 		a.watermarks.AnnounceHandOver(ctx)
 		if a.ingester.HasUnflushed() {
@@ -60,7 +60,7 @@ func (a *App) reportStop(ctx context.Context) {
 		}
 		return
 	}
-	a.deletesNote.remove() // An earlier release may run next, and would not keep it up to date.
+	a.deletesNote.Remove() // No line is left for it, and a single store of release 0.16.0 would let it go stale.
 	isRecorded, incarnation := a.ledger.Leave(ctx), a.ring.Self().Incarnation
 	if !a.ledger.TransfersAreReplicated() {
 		a.watermarks.AnnounceHandOver(ctx)

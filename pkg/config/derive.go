@@ -9,6 +9,7 @@ import (
 	"logstore/internal/blocks"
 	"logstore/internal/imageargs"
 	"logstore/pkg/limits"
+	"logstore/pkg/store/memberdir"
 )
 
 // deriver completes a configuration after file and flags were read: it copies the values of `common`, old keys and
@@ -117,7 +118,7 @@ func (d deriver) directories() {
 	if d.isSet(prefix) {
 		active, cache = "boltdb-shipper-active", "boltdb-shipper-cache"
 	}
-	derive(d, "ingester.wal.dir", &c.Ingester.WAL.Dir, prefix, in("wal"))
+	derive(d, "ingester.wal.dir", &c.Ingester.WAL.Dir, prefix, in(memberdir.DefaultWAL))
 	c.useWALVolume()
 	c.Ingester.AutoforgetGiven = d.isSet("ingester.autoforget_unhealthy")
 	c.PatternIngester.EnabledGiven = d.isSet("pattern_ingester.enabled")
@@ -130,7 +131,7 @@ func (d deriver) directories() {
 	derive(d, "compactor.working_directory", &c.Compactor.WorkingDirectory, prefix, in("compactor"))
 	derive(d, "ruler.rule_path", &c.Ruler.RulePath, prefix, in("rules-temp"))
 	derive(d, "ruler.wal.dir", &c.Ruler.WAL.Dir, prefix, in("ruler-wal"))
-	derive(d, "common.storage.filesystem.chunks_directory", &c.Common.Storage.Filesystem.ChunksDirectory, prefix, in("chunks"))
+	derive(d, "common.storage.filesystem.chunks_directory", &c.Common.Storage.Filesystem.ChunksDirectory, prefix, in(memberdir.DefaultChunks))
 	derive(d, "common.storage.filesystem.rules_directory", &c.Common.Storage.Filesystem.RulesDirectory, prefix, in(rules))
 	if c.Common.PersistTokens {
 		derive(d, "ingester.lifecycler.tokens_file_path", &c.Ingester.Lifecycler.TokensFilePath, prefix, in("ingester.tokens"))

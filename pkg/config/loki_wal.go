@@ -10,7 +10,7 @@ import (
 // imageWALDir is Loki's default for its write-ahead log in its image, whose working directory is the root.
 const imageWALDir = "/wal"
 
-// LokiDirectories returns where Loki may have left lines that the bucket lacks: the arguments of fsck.FindLokiWALs.
+// LokiDirectories returns where Loki may have left lines that the bucket lacks: see memberdir.FindLokiWALs.
 func (c *Config) LokiDirectories() (wal, defaultWAL, tsdbActive string) {
 	return c.Ingester.WAL.Dir, c.LokiDefaultWALDir(), c.Storage.TSDBShipper.ActiveIndexDirectory
 }

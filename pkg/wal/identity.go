@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	identityFile = "identity"
+	// IdentityFile is the name of the identity's file, which each commit writes.
+	IdentityFile = "identity"
 	// anchorFile is empty and never changes, so that only a copy has another change time.
 	anchorFile = "identity.anchor"
 )
@@ -82,7 +83,7 @@ func (d *Identity) Open(logs ...*Log) {
 
 // continueLocked reads the identity file. It keeps the new ID if it returns an error.
 func (d *Identity) continueLocked() error {
-	text, err := os.ReadFile(filepath.Join(d.cfg.Dir, identityFile))
+	text, err := os.ReadFile(filepath.Join(d.cfg.Dir, IdentityFile))
 	if err != nil {
 		return err
 	}
@@ -146,7 +147,7 @@ func (d *Identity) openFileLocked() error {
 	}
 	_ = anchor.Close() // Nothing was written.
 
-	d.file, err = os.OpenFile(filepath.Join(d.cfg.Dir, identityFile), os.O_CREATE|os.O_WRONLY, 0o644)
+	d.file, err = os.OpenFile(filepath.Join(d.cfg.Dir, IdentityFile), os.O_CREATE|os.O_WRONLY, 0o644)
 	d.state.place = d.place()
 	return err
 }

@@ -50,7 +50,7 @@ func TestIdentityNoticesLosses(t *testing.T) {
 		"the last segment":   func(dir string) error { return os.Remove(segment(dir, 4)) },
 		"the last record":    func(dir string) error { return os.Truncate(segment(dir, 4), segmentHeaderSize+1500) },
 		"half of the record": func(dir string) error { return os.Truncate(segment(dir, 4), 2500) },
-		"the identity":       func(dir string) error { return os.Truncate(filepath.Join(dir, identityFile), 60) },
+		"the identity":       func(dir string) error { return os.Truncate(filepath.Join(dir, IdentityFile), 60) },
 	} {
 		for _, closed := range []bool{false, true} {
 			dir := t.TempDir()

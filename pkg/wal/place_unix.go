@@ -15,7 +15,7 @@ import (
 // counts as zero.
 func placeOf(dir string) string {
 	var identity, anchor unix.Stat_t
-	_ = unix.Stat(filepath.Join(dir, identityFile), &identity)
+	_ = unix.Stat(filepath.Join(dir, IdentityFile), &identity)
 	_ = unix.Stat(filepath.Join(dir, anchorFile), &anchor)
 	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return fmt.Sprint(identity.Dev, identity.Ino, anchor.Ctim.Nano(), string(boot))

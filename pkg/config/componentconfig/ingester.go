@@ -8,6 +8,7 @@ import (
 	"logstore/pkg/format/compress"
 	"logstore/pkg/ingester"
 	"logstore/pkg/ring"
+	"logstore/pkg/store/memberdir"
 )
 
 // ingester builds the settings of the write path: distributor, ingester and patterns.
@@ -20,7 +21,8 @@ func (m *builder) ingester() {
 	writes := m.Ring.Roles.Has(ring.Write)
 	if m.Clustered && writes {
 		d.ReplicationFactor, d.RemoteTimeout = m.Copies, m.cfg.IngesterClient.RemoteTimeout
-		d.HintsDir, d.IsolatedFor = filepath.Join(m.cfg.Ingester.WAL.Dir, "owed"), m.cfg.Logstore.PushesAloneFor
+		d.HintsDir = filepath.Join(m.cfg.Ingester.WAL.Dir, memberdir.Hints)
+		d.IsolatedFor = m.cfg.Logstore.PushesAloneFor
 		d.SplitFrom = m.cfg.Logstore.SplitStreamsFrom
 	}
 	m.Distributor = d

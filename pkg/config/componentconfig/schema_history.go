@@ -11,6 +11,7 @@ import (
 
 	"logstore/internal/atomicfile"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/store/memberdir"
 )
 
 const day = 24 * time.Hour
@@ -49,7 +50,7 @@ func (l layout) String() string {
 }
 
 func (s *Settings) schemaHistoryFile() string {
-	return filepath.Join(s.cfg.Common.PathPrefix, "schema.json")
+	return filepath.Join(s.cfg.Common.PathPrefix, memberdir.SchemaFile)
 }
 
 // layouts returns the layouts of the configured periods.

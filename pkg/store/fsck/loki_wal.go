@@ -25,9 +25,6 @@ import (
 )
 
 const (
-	// flushedNote is the file that lists the segments of a log that was found flushed, or was replayed. Without the
-	// note, each start would read the log again, and would miss its lines once they have expired.
-	flushedNote = "loki-wal-flushed"
 	// damageMark follows the segments in the note of a damaged log, and precedes the error.
 	damageMark = "damaged: "
 	// readerMark ends the note of a damaged log. A note without it is by a release that knew fewer types of records, so
@@ -60,32 +57,19 @@ type LokiWAL struct {
 	isNoted  bool
 }
 
-// FindLokiWALs returns the logs of Loki in the directory of our own log and in another one, and its files in the
-// active directory of tsdb. The last two may be empty. It leaves out a log that is noted as read without damage. All
-// notes are in our own directory.
-func FindLokiWALs(own, other, tsdbActive string) (found []*LokiWAL) {
-	logs := []*LokiWAL{{Dir: own, note: filepath.Join(own, flushedNote)}}
-	if other != "" && other != own {
-		logs = append(logs, &LokiWAL{Dir: other, note: filepath.Join(own, flushedNote+"-default")})
+// Load lists the files in Dir, and reads the note on them at a path. It returns false if there are none, or if they are
+// noted as read without damage.
+func (w *LokiWAL) Load(note string) bool {
+	w.note = note
+	w.list()
+	noted, _ := os.ReadFile(w.note) // Without a note, the log is checked.
+	listing, damage, isDamaged := strings.Cut(string(noted), damageMark)
+	damage, isFinal := strings.CutSuffix(damage, readerMark)
+	isSame := nanoseconds.ReplaceAllString(listing, "") == nanoseconds.ReplaceAllString(w.listing, "")
+	if w.isNoted = w.Damage != nil || isSame && (isFinal || !isDamaged); w.isNoted && isDamaged {
+		w.Damage = cmp.Or(w.Damage, errors.New(damage))
 	}
-	if tsdbActive != "" {
-		dir := filepath.Join(tsdbActive, "multitenant")
-		logs = append(logs, &LokiWAL{Dir: dir, IsIndex: true, note: filepath.Join(own, flushedNote+"-tsdb")})
-	}
-	for _, w := range logs {
-		w.list()
-		noted, _ := os.ReadFile(w.note) // Without a note, the log is checked.
-		listing, damage, isDamaged := strings.Cut(string(noted), damageMark)
-		damage, isFinal := strings.CutSuffix(damage, readerMark)
-		isSame := nanoseconds.ReplaceAllString(listing, "") == nanoseconds.ReplaceAllString(w.listing, "")
-		if w.isNoted = w.Damage != nil || isSame && (isFinal || !isDamaged); w.isNoted && isDamaged {
-			w.Damage = cmp.Or(w.Damage, errors.New(damage))
-		}
-		if w.Newest != "" && (!w.isNoted || w.Damage != nil) {
-			found = append(found, w)
-		}
-	}
-	return found
+	return w.Newest != "" && (!w.isNoted || w.Damage != nil)
 }
 
 // list finds the segments. A directory that may not be listed counts as damaged.

@@ -11,26 +11,36 @@ import (
 	"logstore/pkg/format/lokiwal"
 )
 
+const flushedNote = "note"
+
+// unreadLog returns the log of Loki in a directory, or nil if it needs no reading.
+func unreadLog(dir string) *LokiWAL {
+	if w := (&LokiWAL{Dir: dir}); w.Load(filepath.Join(dir, flushedNote)) {
+		return w
+	}
+	return nil
+}
+
 // TestNoteOnLokisWALOutlastsAnArchive matters because a second replay would bring back lines that were deleted since.
 func TestNoteOnLokisWALOutlastsAnArchive(t *testing.T) {
 	dir, written := t.TempDir(), time.Date(2026, 3, 2, 10, 0, 0, 987654321, time.UTC)
 	segment := filepath.Join(dir, "00000000")
 	require.NoError(t, os.WriteFile(segment, []byte("records"), 0o600))
-	found := func(at time.Time) []*LokiWAL {
+	found := func(at time.Time) *LokiWAL {
 		require.NoError(t, os.Chtimes(segment, at, at))
-		return FindLokiWALs(dir, "", "")
+		return unreadLog(dir)
 	}
-	require.NoError(t, found(written)[0].Note())
+	require.NoError(t, found(written).Note())
 
-	require.Empty(t, found(written))
-	require.Empty(t, found(written.Truncate(time.Second)))
-	require.Len(t, found(written.Add(time.Second)), 1, "Loki has run again")
+	require.Nil(t, found(written))
+	require.Nil(t, found(written.Truncate(time.Second)))
+	require.NotNil(t, found(written.Add(time.Second)), "Loki has run again")
 }
 
 func TestLogThatAnEarlierReleaseFoundDamagedIsReadOnceMore(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "00000000"), []byte("records"), 0o600))
-	found := func() *LokiWAL { return FindLokiWALs(dir, "", "")[0] }
+	found := func() *LokiWAL { return unreadLog(dir) }
 	earlier := found().listing + "damaged: unknown record type 4"
 	require.NoError(t, os.WriteFile(filepath.Join(dir, flushedNote), []byte(earlier), 0o600))
 

@@ -13,6 +13,7 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/retention"
 	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/memberdir"
 	"logstore/pkg/tools/backup"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
@@ -126,16 +127,15 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 		}
 		c.cfg.Flushed = len(failures) == 0
 	}
-	lock := from.walLock()
-	c.cfg.StoreRuns = !lock.runsSince.IsZero()
-	if !c.cfg.Flushed && !lock.isHeld {
-		// A Loki that runs writes a checkpoint every few minutes.
-		wal, lokiWrote := from.unflushedWAL(ctx)
-		if wal != "" && (lock.isFree || !lokiWrote.IsZero()) && time.Since(lokiWrote) > fsck.UploadGrace {
-			failures = append(failures, wal)
+	status := from.status(ctx, false)
+	c.cfg.StoreRuns = !status.RunsSince.IsZero()
+	if !c.cfg.Flushed {
+		lokiRuns := time.Since(status.LokiWrote) <= fsck.UploadGrace // It writes a checkpoint every few minutes.
+		if status.MayStrandLines() && !lokiRuns {
+			failures = append(failures, status.Unflushed)
 		}
 		mayHavePeers := from.cfg.Ingester.Lifecycler.Ring.KVStore.Store == config.RingMemberlist
-		c.isStopped = wal == "" && lock.isFree && !mayHavePeers
+		c.isStopped = status.State == memberdir.StoppedClean && !mayHavePeers
 	}
 	result, err := c.backUp(ctx, o, from, place)
 	result.Failures = append(failures, result.Failures...)
@@ -144,8 +144,7 @@ func (c *backupCommand) run(ctx context.Context, o *cli.IO, args []string) error
 		firstKept := min(from.firstKeptDay(), fsck.Date(result.FirstDay))
 		result.Expired, result.LeftBehind = leftBehind(result.LeftBehind).splitAt(firstKept)
 		// Without a pending upload, these chunks may be another store's, or those of an accepted loss.
-		pending, _ := os.ReadDir(filepath.Join(from.cfg.Common.PathPrefix, "pending-index"))
-		if lock.isFree && len(pending) > 0 && len(result.LeftBehind) > 0 {
+		if status.IsStopped() && from.memberDir().HasPendingIndex() && len(result.LeftBehind) > 0 {
 			result.Failures = append(result.Failures, "the snapshot lacks "+leftBehind(result.LeftBehind).String())
 		}
 		result.isComplete = (c.cfg.Flushed || c.isStopped) && len(result.LeftBehind)+len(result.Unmounted) == 0

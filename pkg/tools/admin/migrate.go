@@ -4,11 +4,11 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"time"
 
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/memberdir"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/migrate"
 )
@@ -120,11 +120,10 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	defer to.Close()
 	to.buckets.OnlyExisting = !c.cfg.Write
 	c.cfg.Days, c.cfg.Parallel, c.cfg.DeleteDelay = from.days, c.parallel, to.cfg.Compactor.RetentionDeleteDelay
-	var wal string
-	var lokiWrote time.Time
+	var status memberdir.Status
 	if c.cfg.Verify {
 		// The log is read first, so that a line that is flushed meanwhile is in the later listing of the chunks.
-		wal, lokiWrote = from.unflushedWAL(ctx)
+		status = from.status(ctx, true)
 	}
 
 	deps := migrate.Deps{Reporter: reporter{o}}
@@ -135,9 +134,8 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 		return err
 	}
 	var unopened []fsck.Examined
-	lock := from.walLock()
 	if c.cfg.Verify {
-		c.cfg.SourceRunsSince = lock.runsSince
+		c.cfg.SourceRunsSince = status.RunsSince
 		deps.Others, unopened = from.otherStores(to)
 	}
 	result, err := migrate.Run(ctx, c.cfg, deps)
@@ -155,15 +153,15 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	}
 	noteRuleFiles(ctx, o, from, to)
 	out := migrated(result, c.cfg)
-	out.WAL, out.firstKeptDay = wal, from.firstKeptDay()
+	out.WAL, out.firstKeptDay = status.Unflushed, from.firstKeptDay()
 	if c.cfg.Verify {
 		if out.Unexamined, err = from.unexamined(ctx, deps, to, append(result.Examined, unopened...)); err != nil {
 			return fmt.Errorf("cannot verify: %w", err)
 		}
 		// A log in use is that of a trial or of the new store. A trial of earlier days needs no lines of Loki's log.
-		reachesLoki := schema.Day(lokiWrote.Add(-from.cfg.Ingester.MaxChunkAge).UnixMilli()) <= from.days.Through
-		out.lacksWAL = wal != "" && !lock.isHeld && reachesLoki
-		hasAllLines := !out.lacksWAL && (wal == "" || !out.Trial)
+		reachesLoki := schema.Day(status.LokiWrote.Add(-from.cfg.Ingester.MaxChunkAge).UnixMilli()) <= from.days.Through
+		out.lacksWAL = status.MayStrandLines() && reachesLoki
+		hasAllLines := !out.lacksWAL && (status.Unflushed == "" || !out.Trial)
 		out.Verified = result.EmptyIndex == "" && len(out.LeftBehind)+len(out.Unexamined) == 0 && hasAllLines
 	}
 	for _, left := range result.Leftovers {

@@ -2,79 +2,35 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
-	"github.com/prometheus/prometheus/tsdb/fileutil"
-
 	"logstore/pkg/format/schema"
-	"logstore/pkg/ingester"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/retention"
 	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/memberdir"
 )
 
 // A migration and a backup copy what the bucket shows. This file finds the lines that it does not show.
 
-// walLock is what the lock of the configuration's write-ahead log says about its store.
-type walLock struct {
-	// isHeld is set if any store runs on the log, and isFree if one has run there and has ended.
-	isHeld, isFree bool
-	// runsSince is when a store that writes this bucket's index took the lock, or zero. The path alone proves nothing,
-	// because the new store may have the same one.
-	runsSince time.Time
+func (b *opened) memberDir() memberdir.Dir {
+	return memberdir.Dir{Prefix: b.cfg.Common.PathPrefix, WAL: b.cfg.Ingester.WAL.Dir}
 }
 
-// walLock tries the lock, which is the file "lock", or a file in the directory of that name.
-func (b *opened) walLock() (lock walLock) {
-	root := filepath.Join(b.cfg.Ingester.WAL.Dir, "lock")
-	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error { // An error leaves it unknown.
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		held, _, err := fileutil.Flock(path)
-		lock.isFree, lock.isHeld = err == nil, errors.Is(err, syscall.EWOULDBLOCK)
-		if lock.isFree {
-			return held.Release()
-		}
-		places, _ := os.ReadFile(path)
-		if info, statErr := entry.Info(); statErr == nil && lock.isHeld && string(places) == b.IndexPlaces() {
-			lock.runsSince = info.ModTime()
-		}
-		return err
+// status asks the directory at the configured path about its store, and about lines of the days.
+func (b *opened) status(ctx context.Context, evenIfRunning bool) memberdir.Status {
+	return b.memberDir().Status(ctx, memberdir.Question{
+		Bucket:        b.Bucket,
+		Days:          b.days,
+		Loki:          memberdir.FindLokiWALs(b.cfg.LokiDirectories()),
+		EvenIfRunning: evenIfRunning,
 	})
-	return lock
-}
-
-// unflushedWAL describes the write-ahead log at the configured path, if it has lines of the days that the bucket may
-// lack. Otherwise it returns an empty string. Loki takes no lock, so for its log it returns the time of the last write.
-func (b *opened) unflushedWAL(ctx context.Context) (problem string, lokiWrote time.Time) {
-	dir := b.cfg.Ingester.WAL.Dir
-	found, err := ingester.HasUnflushed(ctx, dir, func(from, through int64) bool {
-		return b.days.Touch(model.ChunkRef{From: from, Through: through})
-	})
-	if found {
-		return fmt.Sprintf("the write-ahead log in %s has unflushed lines: start the store if it is stopped, let it "+
-			"flush them (POST /flush?wait=true), and run this command again", dir), lokiWrote
-	}
-	for _, loki := range fsck.FindLokiWALs(b.cfg.LokiDirectories()) {
-		if unflushed := loki.Check(ctx, *b.Bucket); unflushed != nil {
-			err, lokiWrote = errors.Join(err, unflushed), loki.LastWrite
-		}
-	}
-	if err != nil {
-		return err.Error(), lokiWrote
-	}
-	return "", lokiWrote
 }
 
 // unmounted describes each period of the days that has begun and not expired, and whose directory has nothing of a

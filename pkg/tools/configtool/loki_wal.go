@@ -11,11 +11,12 @@ import (
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/memberdir"
 )
 
 // checkLokiWAL returns an error if Loki has left a write-ahead log with lines that the bucket may lack.
 func checkLokiWAL(ctx context.Context, cfg *config.Config) error {
-	wals := fsck.FindLokiWALs(cfg.LokiDirectories())
+	wals := memberdir.FindLokiWALs(cfg.LokiDirectories())
 	if len(wals) == 0 {
 		return nil
 	}

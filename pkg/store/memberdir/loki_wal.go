@@ -1,4 +1,4 @@
-package app
+package memberdir
 
 import (
 	"cmp"
@@ -47,64 +47,64 @@ func (w unreadLokiWAL) isPresent() bool {
 	return !errors.Is(err, os.ErrNotExist)
 }
 
-// runIngester replays the logs that Loki has left, and runs the ingester.
-func (a *App) runIngester(ctx context.Context) error {
+// RunAfter replays the logs that Loki has left, and runs the ingester.
+func (r *Recovery) RunAfter(ctx context.Context, found []*fsck.LokiWAL) error {
 	var logs []unreadLokiWAL
-	for _, wal := range fsck.FindLokiWALs(a.cfg.LokiDirectories()) {
+	for _, wal := range found {
 		logs = append(logs, unreadLokiWAL{wal, errReplayRuns})
 	}
-	a.unreadLokiWALs.Store(&logs)
-	a.ingester.OnLookup(a.warnOfLokiWALs)
+	r.unread.Store(&logs)
+	r.OnLookup(r.warnOfLokiWALs)
 
 	replaying, stop := context.WithCancel(ctx)
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		a.replayLokiWALs(replaying, logs)
+		r.replayLokiWALs(replaying, logs)
 	}()
 	select {
 	case <-ended:
 	case <-time.After(lokiWALWait):
-		a.logger.Warn("starting without the lines that Loki has left, queries of their times warn",
-			"err", a.lokiWALsReplayed())
+		r.Logger.Warn("starting without the lines that Loki has left, queries of their times warn",
+			"err", r.LokiWALsReplayed())
 	}
-	err := a.ingester.Run(ctx)
+	err := r.Run(ctx)
 	stop()
 	<-ended
 	return err
 }
 
 // replayLokiWALs tries the logs until all are replayed or moved away, or until ctx ends.
-func (a *App) replayLokiWALs(ctx context.Context, logs []unreadLokiWAL) {
+func (r *Recovery) replayLokiWALs(ctx context.Context, logs []unreadLokiWAL) {
 	for pause := (backoff.Backoff{Min: time.Second, Max: maxReplayPause}); ; {
 		var left []unreadLokiWAL
 		for i, w := range logs {
 			isPresent := w.isPresent()
 			if isPresent && w.pending != nil {
-				w.pending = a.replayLokiWAL(ctx, w.LokiWAL)
+				w.pending = r.replayLokiWAL(ctx, w.LokiWAL)
 				if ctx.Err() != nil {
 					return
 				}
 				if w.pending != nil {
-					a.logger.Warn("cannot replay the WAL of Loki, retrying", "err", w.pending, "dir", w.Dir)
+					r.Logger.Warn("cannot replay the WAL of Loki, retrying", "err", w.pending, "dir", w.Dir)
 				} else if w.Damage != nil {
-					a.logger.Warn("lines of Loki may be missing", "err", w.Damage, "dir", w.Dir)
+					r.Logger.Warn("lines of Loki may be missing", "err", w.Damage, "dir", w.Dir)
 				}
 			}
 			if isPresent && (w.pending != nil || w.Damage != nil) {
 				left = append(left, w)
 			}
-			a.unreadLokiWALs.Store(new(slices.Concat(left, logs[i+1:])))
+			r.unread.Store(new(slices.Concat(left, logs[i+1:])))
 		}
-		if logs = left; a.lokiWALsReplayed() == nil || pause.Wait(ctx) != nil {
+		if logs = left; r.LokiWALsReplayed() == nil || pause.Wait(ctx) != nil {
 			return
 		}
 	}
 }
 
 // lokiLosses returns the logs of Loki that are damaged or not yet replayed, and that the operator has not moved away.
-func (a *App) lokiLosses() (present []unreadLokiWAL) {
-	if unread := a.unreadLokiWALs.Load(); unread != nil {
+func (r *Recovery) lokiLosses() (present []unreadLokiWAL) {
+	if unread := r.unread.Load(); unread != nil {
 		for _, wal := range *unread {
 			if wal.isPresent() {
 				present = append(present, wal)
@@ -114,9 +114,9 @@ func (a *App) lokiLosses() (present []unreadLokiWAL) {
 	return present
 }
 
-// lokiWALsReplayed returns an error with the cause while a log of Loki waits for its replay.
-func (a *App) lokiWALsReplayed() error {
-	for _, wal := range a.lokiLosses() {
+// LokiWALsReplayed returns an error with the cause while a log of Loki waits for its replay.
+func (r *Recovery) LokiWALsReplayed() error {
+	for _, wal := range r.lokiLosses() {
 		if wal.pending != nil {
 			return fmt.Errorf("%w: the %s of Loki is not yet replayed: %s",
 				ingester.ErrNotReady, wal.Noun(), redact.Places(wal.pending.Error()))
@@ -125,21 +125,13 @@ func (a *App) lokiWALsReplayed() error {
 	return nil
 }
 
-// memoryAndLokiWALs is the watermark.Memory of a member. It fails a barrier while a log of Loki waits for its replay,
-// which would bring back the lines of a delete request that is processed at the same time.
-type memoryAndLokiWALs struct {
-	*ingester.Ingester
-	app *App
-}
-
-// Replayed implements watermark.Memory.
-func (m memoryAndLokiWALs) Replayed() error {
-	return cmp.Or(m.Ingester.Replayed(), m.app.lokiWALsReplayed())
-}
+// Replayed implements watermark.Memory. It fails a barrier while a log of Loki waits for its replay, which would bring
+// back the lines of a delete request that is processed at the same time.
+func (r *Recovery) Replayed() error { return cmp.Or(r.Ingester.Replayed(), r.LokiWALsReplayed()) }
 
 // warnOfLokiWALs adds a warning to a lookup whose times a log of Loki may have, if that log could not be read.
-func (a *App) warnOfLokiWALs(ctx context.Context, sel logql.Selection) {
-	for _, wal := range a.lokiLosses() {
+func (r *Recovery) warnOfLokiWALs(ctx context.Context, sel logql.Selection) {
+	for _, wal := range r.lokiLosses() {
 		if sel.Interval.Start > wal.LastWrite.UnixNano() {
 			continue
 		}
@@ -149,15 +141,15 @@ func (a *App) warnOfLokiWALs(ctx context.Context, sel logql.Selection) {
 		}
 		logql.FetchStatsOf(ctx).Lose(fmt.Sprintf("member %s %s the %s that Loki wrote until %s; to accept the loss, "+
 			"move it away from the directory that the member's log names",
-			a.ring.Self().ID, problem, wal.Noun(), wal.LastWrite.UTC().Format(time.RFC3339)))
+			r.Member, problem, wal.Noun(), wal.LastWrite.UTC().Format(time.RFC3339)))
 	}
 }
 
-// unindexed implements fanout.DataVersions.Unindexed. With the times of such a log, peers ask this member about them,
+// Unindexed implements fanout.DataVersions.Unindexed. With the times of such a log, peers ask this member about them,
 // and get its warning.
-func (a *App) unindexed(tenant string) (hours model.Intervals, streams int) {
-	hours, streams = a.ingester.Unindexed(tenant)
-	for _, wal := range a.lokiLosses() {
+func (r *Recovery) Unindexed(tenant string) (hours model.Intervals, streams int) {
+	hours, streams = r.Ingester.Unindexed(tenant)
+	for _, wal := range r.lokiLosses() {
 		hours = append(hours, model.Covering(0, wal.LastWrite.UnixNano(), time.Hour)).Merged()
 	}
 	return hours, streams
