@@ -165,24 +165,23 @@ func TestUsage(t *testing.T) {
 
 	t.Run("a noisy stream counts before its skip indexes are uploaded", func(t *testing.T) {
 		const flushed = "loki_ingester_chunks_flushed_total"
+		before := c.Metric(flushed)
+		pushNoise(t, c.Members[0], "noisy", now.Add(-time.Hour))
+		harness.Eventually(t, time.Minute, "only open chunks are in memory", func() bool {
+			hasFullChunk := func(p *harness.Process) bool { return p.Metric("loki_ingester_memory_chunks") > 1 }
+			return c.Metric(flushed) > before && !slices.ContainsFunc(c.Members, hasFullChunk)
+		})
 		// Replicas end their chunks at different lines after a hedged write, or if one has not yet compressed the first
-		// block of so small a chunk. The estimate is then off by part of a chunk, so another service is tried.
-		var estimates []int64
-		isOff := func(bytes int64) bool { return bytes < 1.96e6 || bytes > 2.04e6 }
-		for try := 0; len(estimates) < len(c.Members) || slices.ContainsFunc(estimates, isOff); try++ {
-			require.Less(t, try, 10, "no service is estimated at 2 MB by all members; the last: %v", estimates)
-			service, before := fmt.Sprint("noisy", try), c.Metric(flushed)
-			pushNoise(t, c.Members[0], service, now.Add(-time.Hour))
-			harness.Eventually(t, time.Minute, "chunks flush", func() bool { return c.Metric(flushed) > before+3 })
-			estimates = nil
-			for _, p := range c.Members {
-				for _, s := range usageReport(t, p, "").Traffic.Services {
-					if s.Name == service {
-						estimates = append(estimates, s.Bytes)
-					}
-				}
-			}
-			t.Log(service, estimates)
+		// block of so small a chunk. The estimate reads no stored line, so it counts a line twice that one replica has
+		// stored and the other has in its open chunk. A chunk ends with the block that reaches the target size, and hex
+		// digits compress to half at best. An estimate without the stored chunks would be off by more than that.
+		const oneChunk = 2*300_000 + 256<<10
+		for _, p := range c.Members {
+			services := usageReport(t, p, "").Traffic.Services
+			i := slices.IndexFunc(services, func(s usage.Service) bool { return s.Name == "noisy" })
+			require.NotEqual(t, -1, i)
+			t.Log("estimate:", services[i].Bytes)
+			require.InDelta(t, 2e6, services[i].Bytes, oneChunk)
 		}
 	})
 
