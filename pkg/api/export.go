@@ -86,8 +86,7 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 	span := in.interval(defaultSince)
 	req = engine.LogRequest{Direction: in.direction(), Limit: in.int("limit", 0)}
 	_, req.Categorize = encodingFlags(r)
-	// The web page sends both parameters, for a store without rows. Beside query, any other q is ignored.
-	if r.Form.Has("q") && (!r.Form.Has("query") || listsFields(r.Form.Get("q"))) {
+	if r.Form.Has("q") { // The web page also sends query.
 		opts.fields = in.fieldList(&req)
 	} else {
 		req.Query = in.query()
@@ -124,11 +123,6 @@ func (a *API) exportParams(r *http.Request) (req engine.LogRequest, opts exportO
 			"or HTTP/1.1 (in nginx: proxy_http_version 1.1)"))
 	}
 	return req, opts, in.err
-}
-
-func listsFields(text string) bool {
-	q, err := search.Parse(text)
-	return err == nil && q.StreamsFields()
 }
 
 // fieldList reads the search q, and makes req the request for its lines.

@@ -19,15 +19,14 @@ var callStateHome = cluster.Call[stateView, stateView]{
 	Timeout:  2 * time.Second,
 }
 
-// stateView is a home.View with the fields by which members compare their directories (unshared_state.go). Release
-// 0.9.0 ignores these fields.
+// stateView is a home.View with the fields by which members compare their directories (unshared_state.go).
 type stateView struct {
 	home.View
 	// Compare asks for Contents. With Reread the peer reads its delete requests first.
 	Compare  bool           `json:"compare,omitempty"`
 	Reread   bool           `json:"reread,omitempty"`
 	Contents *stateContents `json:"contents,omitempty"`
-	// Item asks for Contents.HasItem. Release 0.10.0 ignores it.
+	// Item asks for Contents.HasItem.
 	Item string `json:"item,omitempty"`
 }
 

@@ -227,11 +227,7 @@ func (u *unsharedState) peersWithOtherDirectory(ctx context.Context, h *home.Hom
 		return nil, false
 	}
 	for _, peer := range u.ask(ctx, h, who, false) {
-		contents := peer.Value.Contents
-		if contents == nil { // The peer has not answered, or runs release 0.9.0.
-			contents = &stateContents{InDirectory: peer.Value.Store == h.Name() && peer.Value.ID != ""}
-		}
-		if contents.InDirectory && peer.Value.ID != own {
+		if contents := peer.Value.Contents; contents != nil && contents.InDirectory && peer.Value.ID != own {
 			peers, exposed = append(peers, peer.Member.ID), exposed || contents.Exposed
 		}
 	}

@@ -106,12 +106,9 @@ func (r *Ruler) decodeNew(text []byte) (rules.Group, error) {
 	return g, nil
 }
 
-// InFileText ends the refusal to change a group of a rule file. Commands of other releases look for it.
-const InFileText = "which the API does not change"
-
 // inFile refuses a change of a group that is in a rule file.
 func inFile(e *storedGroup) error {
-	return invalid(fmt.Sprintf("group %q of namespace %q is in the file %s, "+InFileText,
+	return invalid(fmt.Sprintf("group %q of namespace %q is in the file %s, which the API does not change",
 		e.group.Name, e.namespace, path.Base(e.file)))
 }
 

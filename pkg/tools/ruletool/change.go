@@ -43,7 +43,7 @@ func (s *remoteFlags) storedGroups(
 	}
 	var namespaces map[string][]rules.Group
 	if err := rules.Decode(text, &namespaces); err != nil {
-		return nil, "", fmt.Errorf("the answer is no list of rule groups, check -addr: %w", err)
+		return nil, "", fmt.Errorf("the answer is not a list of rule groups, check -addr: %w", err)
 	}
 	groups = map[groupID]*rules.Group{}
 	for name, list := range namespaces {

@@ -80,10 +80,7 @@ func (s *syncer) run(ctx context.Context, io *cli.IO, args []string) error {
 		return nil
 	}
 	for _, c := range gainersFirst(changes) {
-		// The listing of release 0.15.0 does not mark the groups of files.
-		if err := s.apply(ctx, io, c); isRefusal(err, ruler.InFileText) {
-			io.Notef("kept %s: it is in a rule file of the store", c.groupID)
-		} else if err != nil {
+		if err := s.apply(ctx, io, c); err != nil {
 			return fmt.Errorf("namespace %s, %w", c.Namespace, err)
 		}
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
 )
@@ -205,18 +204,15 @@ func TestSyncShowsTheChangedLines(t *testing.T) {
 }
 
 func TestSyncLeavesTheGroupsOfTheStoresFiles(t *testing.T) {
-	api := newRulesAPI(t, map[string]string{"shop": fileWith("marked A", "unmarked B", "z C")})
+	api := newRulesAPI(t, map[string]string{"shop": fileWith("marked A", "z C")})
 	api.comments = rules.FileComment("shop", "marked")
-	api.refuse("unmarked", "it is in a file, "+ruler.InFileText)
 	code, out, errs := runRules(t, "sync", "-write", api.addr, directoryWith(t, map[string]string{"shop": fileWith()}))
 	require.Equal(t, cli.ExitOK, code, errs)
 	require.Contains(t, out, "keep shop/marked")
-	require.Contains(t, errs, "kept shop/unmarked")
 	require.Equal(t, []string{"DELETE shop/z"}, api.takeWrites())
 }
 
 func TestFormatOfTheMarksOfFileGroups(t *testing.T) {
-	require.Equal(t, "which the API does not change", ruler.InFileText)
 	require.Equal(t, `# In a rule file: "a b" "\u00e4\n"`+"\n", rules.FileComment("a b", "ä\n"))
 	require.Equal(t, `# Cannot be read: "a b" "\u00e4\n"`+"\n", rules.UnreadComment("a b", "ä\n"))
 }
