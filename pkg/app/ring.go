@@ -31,16 +31,9 @@ func (a *App) newRing() error {
 		Log:        a.logger.With("component", "ring"),
 		Lost:       a.peerDown,
 		Holds:      func(string) bool { return a.ledger.Holds() },
-		Vouches:    a.isOlderMember,
 		TokenRand:  a.env.TokenRand,
 	})
 	return err
-}
-
-// isOlderMember reports whether a process that has not proved the cluster secret is a member of release 0.15.0. Neither
-// sign suffices alone: readers write no record, members may share no bucket, and a call may come through NAT.
-func (a *App) isOlderMember(ctx context.Context, m ring.Member, since time.Time) bool {
-	return a.rpcServer.OlderCalledFrom(ctx, m.Addr, since) || a.ledger.HasOlderRecord(ctx, m, since)
 }
 
 // peerDown invalidates query results that were cached before a member was lost, and refreshes the index to find its

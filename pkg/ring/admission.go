@@ -2,7 +2,6 @@ package ring
 
 import (
 	"context"
-	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -11,22 +10,19 @@ import (
 )
 
 // Anybody can gossip, so a cluster with a secret admits only the processes that prove it. A process appends the proof
-// to the version of its program, which release 0.15.0 passes on unread. The proof is bound to the process, so a copy
-// can only list that process again. Package rpc checks who really listens at the address.
+// to the version of its program. The proof is bound to the process, so a copy can only list that process again. Package
+// rpc checks who really listens at the address.
 //
-// A process without a valid proof is a candidate: it is in neither the state nor a snapshot, and its entry is not
-// passed on. Members of release 0.15.0 prove nothing, so a candidate is admitted if Deps.Vouches knows it as one.
+// A process without a valid proof is in neither the state nor a snapshot, and its entry is not passed on.
 //
-// A candidate from the members file may be a member that is down and has unflushed lines. So it stays in the state, but
-// is unhealthy, unless it turns out to be running and is not admitted.
+// An unproved entry of the members file may be a member that is down and has unflushed lines. So it stays in the state,
+// but is unhealthy, unless it turns out to be running.
 
 const (
 	proofSeparator = " proof="
-	// admissionTimeout is how long the admission of an older member may take. A starting member waits that long.
-	admissionTimeout = 5 * time.Second
-	// candidateLifetime is how long a candidate is remembered if its node is not alive.
-	candidateLifetime = time.Minute
-	maxCandidates     = 1024
+	// unprovedLifetime is how long an unproved process is remembered if its node is not alive.
+	unprovedLifetime = time.Minute
+	maxUnproved      = 1024
 )
 
 // process identifies one run of a member.
@@ -46,12 +42,10 @@ func (p process) claim() []string {
 // list the process.
 func (p process) removalClaim() []string { return append(p.claim(), "left") }
 
-// candidate is a process that has not proved the secret.
-type candidate struct {
-	entry    memberEntry // empty for a member without tokens
-	since    time.Time
-	admitted bool
-	logged   bool
+// unprovedProcess is what a member remembers of a process that has not proved the secret.
+type unprovedProcess struct {
+	since  time.Time
+	logged bool
 }
 
 // withoutProof returns the version in the build text of a member.
@@ -79,114 +73,47 @@ func (r *Ring) withRemovalProof(p process, build string) string {
 	return withoutProof(build) + proofSeparator + proof
 }
 
-// admitsLocked reports whether a process belongs to the ring, or a member has removed it. If not, it becomes a
-// candidate, with its entry.
-func (r *Ring) admitsLocked(p process, build string, e memberEntry) bool {
+// admitsLocked reports whether a process belongs to the ring, or a member has removed it. If not, it is remembered as
+// unproved.
+func (r *Ring) admitsLocked(p process, build string, hasLeft bool) bool {
 	_, proof, _ := strings.Cut(build, proofSeparator)
-	if r.isProved(p, build) || e.Body.State == Left && r.cfg.Keys.Verify(proof, p.removalClaim()...) {
+	if r.isProved(p, build) || hasLeft && r.cfg.Keys.Verify(proof, p.removalClaim()...) {
 		return true
 	}
-	c := r.candidates[p]
-	if c == nil {
-		if len(r.candidates) >= maxCandidates {
-			return false
-		}
-		c = &candidate{since: time.Now(), entry: e}
-		r.candidates[p] = c
-		select {
-		case r.applied <- struct{}{}:
-		default: // a review is pending already
-		}
-	}
-	c.entry, _, _ = c.entry.merged(e)
-	return c.admitted
-}
-
-// runAdmission reviews the candidates until ctx ends.
-func (r *Ring) runAdmission(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-r.applied:
-		case <-time.After(tick):
-		}
-		r.mu.Lock()
-		maps.DeleteFunc(r.candidates, func(p process, c *candidate) bool {
-			isListed := r.state[p.id].process() == p
-			return !isListed && !r.gossip.isAlive(p.incarnation) && time.Since(c.since) > candidateLifetime
-		})
-		candidates := maps.Clone(r.candidates)
-		r.mu.Unlock()
-		for p, c := range candidates {
-			if !c.admitted { // Only this goroutine writes admitted and logged.
-				r.review(ctx, p, c)
-			}
-		}
-	}
-}
-
-// review admits a candidate that is an older member, and logs any other once.
-func (r *Ring) review(ctx context.Context, p process, c *candidate) {
-	if r.vouches == nil || !r.vouches(ctx, Member{ID: p.id, Addr: p.addr, Incarnation: p.incarnation}, c.since) {
-		if !c.logged && time.Since(c.since) > admissionTimeout && r.gossip.isAlive(p.incarnation) {
-			c.logged = true
-			r.log.Warn("peer has not proved the cluster secret, keeping it out of the ring; if it is a member, give "+
-				"it the same logstore.auth.cluster_secret", "member", p.id, "addr", p.addr)
-			r.unlist(p)
-		}
-		return
-	}
-	r.mu.Lock()
-	// A record in the bucket has no address, so it must not move a known process to another one.
-	known := r.state[p.id].process()
-	c.admitted = known.incarnation != p.incarnation || known == p
-	e := c.entry
-	r.mu.Unlock()
-	for _, news := range r.receive([]memberEntry{e}) {
-		r.gossip.broadcast(news)
-	}
-	r.touch()
-}
-
-// unlist removes a process from this member's state, and leaves no tombstone for others.
-func (r *Ring) unlist(p process) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.state[p.id].process() == p {
-		delete(r.state, p.id)
-		delete(r.watch, p.id)
-		r.touch()
-	}
-}
-
-// awaitCandidates gives running members of the last release the time to call this one. Otherwise it would choose its
-// tokens, and answer queries, without them.
-func (r *Ring) awaitCandidates(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
-	defer cancel()
-	isWaiting := func(p process, c *candidate) bool { return !c.admitted && r.gossip.isAlive(p.incarnation) }
-	for r.hasCandidate(isWaiting) {
-		if backoff.Sleep(ctx, tick/10) != nil {
-			return
-		}
-	}
-}
-
-// HasOlderAt reports whether a member at a gRPC address was admitted without a proof.
-func (r *Ring) HasOlderAt(addr string) bool {
-	return r.hasCandidate(func(p process, c *candidate) bool {
-		return c.admitted && p.addr == addr && (r.state[p.id].process() == p || r.gossip.isAlive(p.incarnation))
-	})
-}
-
-func (r *Ring) hasCandidate(matches func(process, *candidate) bool) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for p, c := range r.candidates {
-		if matches(p, c) {
-			return true
-		}
+	if r.unproved[p] == nil && len(r.unproved) < maxUnproved {
+		r.unproved[p] = &unprovedProcess{since: time.Now()}
 	}
 	return false
+}
+
+// warnOfUnproved logs each unproved process that is running once, until ctx ends.
+func (r *Ring) warnOfUnproved(ctx context.Context) {
+	for backoff.Sleep(ctx, tick) == nil {
+		for _, p := range r.reviewUnproved() {
+			r.log.Warn("peer has not proved the cluster secret, keeping it out of the ring; if it is a member, give "+
+				"it the same logstore.auth.cluster_secret", "member", p.id, "addr", p.addr)
+		}
+	}
+}
+
+// reviewUnproved returns the unproved processes that have turned out to be running, and forgets those that are gone.
+// It removes the running ones from this member's state, and leaves no tombstones for others.
+func (r *Ring) reviewUnproved() (running []process) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for p, u := range r.unproved {
+		isListed, isAlive := r.state[p.id].process() == p, r.gossip.isAlive(p.incarnation)
+		switch {
+		case isAlive && !u.logged:
+			u.logged, running = true, append(running, p)
+			if isListed {
+				delete(r.state, p.id)
+				delete(r.watch, p.id)
+				r.touch()
+			}
+		case !isAlive && !isListed && time.Since(u.since) > unprovedLifetime:
+			delete(r.unproved, p)
+		}
+	}
+	return running
 }

@@ -1,11 +1,9 @@
 package ring
 
 import (
-	"context"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,18 +18,6 @@ func keyedConfig(n *fakeNetwork, number int, roles Roles, keys secretproof.Keys)
 	cfg := testConfig(n, number)
 	cfg.Roles, cfg.Keys, cfg.Build = roles, keys, "1.0"
 	return cfg
-}
-
-// launchVouching runs a member that takes the processes for older members for which isOlder holds.
-func launchVouching(t *testing.T, cfg Config, isOlder func(Member) bool) *node {
-	r, err := New(cfg, Deps{Vouches: func(_ context.Context, m Member, _ time.Time) bool { return isOlder(m) }})
-	require.NoError(t, err)
-	ctx, cancel := context.WithCancel(context.Background())
-	n := &node{Ring: r, t: t, stop: cancel, done: make(chan error, 1)}
-	go func() { n.done <- r.Run(ctx); close(n.done) }()
-	t.Cleanup(func() { endAll(n) })
-	r.Activate()
-	return n
 }
 
 func TestStrangersStayOutside(t *testing.T) {
@@ -114,55 +100,32 @@ func TestRotationKeepsTheRingWhole(t *testing.T) {
 	})
 }
 
-// Members without keys gossip as release 0.15.0 does.
-func TestOlderMembersAreAdmitted(t *testing.T) {
+func TestMembersFileAdmitsNobody(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *fakeNetwork) {
-		var none secretproof.Keys
-		writer, reader := launch(t, keyedConfig(n, 2, 0, none)), launch(t, keyedConfig(n, 3, Read, none))
-		stranger := launch(t, keyedConfig(n, 4, 0, none))
-		cfg := keyedConfig(n, 1, 0, none)
+		launch(t, keyedConfig(n, 2, 0, secretproof.Keys{}))
+		cfg := keyedConfig(n, 1, 0, secretproof.Keys{})
 		cfg.MembersFile = filepath.Join(t.TempDir(), "members")
 		m := launch(t, cfg)
 		time.Sleep(time.Minute)
-		require.Len(t, m.Members(), 3)
+		require.Len(t, m.Members(), 2)
 		m.end()
 
-		var called atomic.Bool
 		cfg.Keys = clusterKeys
-		m = launchVouching(t, cfg, func(m Member) bool { return called.Load() && m.ID != "member-4" })
-		time.Sleep(admissionTimeout / 2)
-		require.Equal(t, "PENDING", m.states()["member-1"], "it waits")
-		for _, member := range m.Members() {
-			require.Equal(t, member.Self, member.Healthy, "it does not trust %s for being in its file", member.ID)
+		m = launch(t, cfg)
+		for range 100 {
+			for _, member := range m.Members() {
+				require.True(t, member.Self || !member.Healthy, "it trusts %s for being in its file", member.ID)
+			}
+			time.Sleep(tick / 10)
 		}
-		called.Store(true)
-		time.Sleep(7 * time.Minute)
-		require.Equal(t, all("ACTIVE", "member-1", "member-2"), m.states())
-		require.Equal(t, []string{"member-3"}, idsOf(m.Tokenless()))
-		require.Equal(t, "ACTIVE", writer.states()["member-1"])
-		require.True(t, m.HasOlderAt(writer.Self().Addr))
-		require.True(t, m.HasOlderAt(reader.Self().Addr))
-		require.False(t, m.HasOlderAt(stranger.Self().Addr))
-
-		// The record of the writer would vouch for its name and incarnation at any address.
-		writer.mu.Lock()
-		moved := writer.self
-		writer.mu.Unlock()
-		moved.Body.Version, moved.Body.Addr = moved.Body.Version+1, stranger.Self().Addr
-		m.receive([]memberEntry{moved})
-		time.Sleep(10 * time.Second)
-		require.Equal(t, writer.Self().Addr, m.Members()[1].Addr)
-
-		addr := writer.Self().Addr
-		writer.end()
-		time.Sleep(7 * time.Minute)
+		time.Sleep(time.Minute)
 		require.Equal(t, all("ACTIVE", "member-1"), m.states())
-		require.False(t, m.HasOlderAt(addr))
+		require.Equal(t, 1, strings.Count(m.log.String(), "has not proved the cluster secret"))
 	})
 }
 
 // Queries must warn of its lines, and delete requests must wait for it.
-func TestOlderMemberThatIsDownStaysMissing(t *testing.T) {
+func TestUnprovedMemberThatIsDownStaysMissing(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		cfg := keyedConfig(n, 1, 0, secretproof.Keys{})
 		cfg.MembersFile = filepath.Join(t.TempDir(), "members")
@@ -172,11 +135,10 @@ func TestOlderMemberThatIsDownStaysMissing(t *testing.T) {
 		down.end()
 
 		cfg.Keys = clusterKeys
-		m = launchVouching(t, cfg, func(Member) bool { return false })
+		m = launch(t, cfg)
 		time.Sleep(2 * time.Minute)
 		require.Len(t, m.Members(), 2)
 		require.False(t, m.Members()[1].Healthy)
-		require.False(t, m.HasOlderAt(down.Self().Addr))
 		require.NoError(t, m.Forget("member-2"))
 	})
 }

@@ -37,7 +37,7 @@ func (r *Ring) runLifecycler(ctx context.Context) error {
 	wg.Go(func() { kept <- r.runHeartbeat(run) })
 	wg.Go(func() { r.gossip.rejoin(run) })
 	if r.cfg.Keys.Secret != "" {
-		wg.Go(func() { r.runAdmission(run) })
+		wg.Go(func() { r.warnOfUnproved(run) })
 	}
 	if !r.isTokenless() {
 		wg.Go(func() { r.rebalance(run) })
@@ -95,7 +95,6 @@ func (r *Ring) becomeActive(ctx context.Context) error {
 	if err := r.claim(ctx); err != nil {
 		return err
 	}
-	r.awaitCandidates(ctx)
 	select {
 	case <-r.activated:
 	case <-ctx.Done():

@@ -31,7 +31,7 @@ func (r *Ring) receive(entries []memberEntry) (news []memberEntry) {
 			r.receiveOwnLocked(e)
 			continue
 		}
-		if r.obsoleteLocked(e, now) || e.Body.Version > 0 && !r.admitsLocked(e.process(), e.Body.Build, e) {
+		if r.obsoleteLocked(e, now) || e.Body.Version > 0 && !r.admitsLocked(e.process(), e.Body.Build, e.Body.State == Left) {
 			continue
 		}
 		_, known := r.state[e.ID]
@@ -173,7 +173,7 @@ func (r *Ring) healthyLocked(e memberEntry, now time.Time) bool {
 	if r.isOwn(e.ID) {
 		return true
 	}
-	if c := r.candidates[e.process()]; r.gossip.isDead(e.Body.Incarnation) || c != nil && !c.admitted {
+	if r.gossip.isDead(e.Body.Incarnation) || r.unproved[e.process()] != nil {
 		return false
 	}
 	w := r.watch[e.ID]

@@ -44,7 +44,8 @@ func (r *Ring) loadMembers() {
 		if e.ID == r.cfg.ID || e.Body.State < Active || e.Body.State == Left {
 			continue
 		}
-		r.admitsLocked(e.process(), e.Body.Build, e) // Without a proof it is listed all the same, as a missing member.
+		// Without a proof it is listed all the same, as a missing member.
+		r.admitsLocked(e.process(), e.Body.Build, false)
 		r.state[e.ID] = e
 		r.watch[e.ID] = &watched{seen: time.Now(), recalled: true, unhealthy: true}
 	}

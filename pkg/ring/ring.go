@@ -30,7 +30,6 @@ type Ring struct {
 	log         *slog.Logger
 	lost        func()
 	holds       func(addr string) bool
-	vouches     func(ctx context.Context, m Member, since time.Time) bool
 	metrics     *metrics
 	incarnation uint64
 	meta        []byte   // of the gossip node
@@ -40,7 +39,6 @@ type Ring struct {
 	activated   chan struct{} // closed by Activate
 	activate    func()
 	contested   chan memberEntry // entries with this member's ID by another process
-	applied     chan struct{}    // receives a value when there is a new candidate
 
 	snapshot atomic.Pointer[snapshot]
 	// writing is the last snapshot in which this member accepts pushes; nil before the first.
@@ -64,7 +62,7 @@ type Ring struct {
 	// savedMembers and savedLabel are the other members and the cluster label in the file.
 	savedMembers []memberEntry
 	savedLabel   string
-	candidates   map[process]*candidate
+	unproved     map[process]*unprovedProcess
 }
 
 // Deps are the dependencies of a ring.
@@ -78,9 +76,6 @@ type Deps struct {
 	// Holds reports whether the member at an address, which is down, may have unreplicated data. It must not call the
 	// ring. nil: none has.
 	Holds func(addr string) bool
-	// Vouches reports whether a process without a proof of the secret is a member of release 0.15.0. Only its ID,
-	// address and incarnation are set, and since is when it was first seen. nil: none is.
-	Vouches func(ctx context.Context, m Member, since time.Time) bool
 	// TokenRand draws the member's tokens. nil: a generator with a random seed.
 	TokenRand *rand.Rand
 }
@@ -100,7 +95,7 @@ func New(cfg Config, deps Deps) (*Ring, error) {
 	r := &Ring{
 		cfg: cfg, log: deps.Log, lost: deps.Lost, holds: deps.Holds, dirty: make(chan struct{}, 1), activated: make(chan struct{}), contested: make(chan memberEntry, 1),
 		state: state{}, watch: map[string]*watched{}, changed: make(chan struct{}),
-		vouches: deps.Vouches, applied: make(chan struct{}, 1), candidates: map[process]*candidate{},
+		unproved: map[process]*unprovedProcess{},
 	}
 	if r.log == nil {
 		r.log = slog.New(slog.DiscardHandler)

@@ -27,7 +27,6 @@ func (r *Ring) isOwn(id string) bool { return id == r.cfg.ID && !r.isTokenless()
 // enterTokenless makes the member ACTIVE as soon as it knows a member that holds lines. Before that it could not know
 // whom its queries miss, or whom the compactor has to wait for.
 func (r *Ring) enterTokenless(ctx context.Context) error {
-	r.awaitCandidates(ctx)
 	for {
 		changed := r.Changed()
 		if len(r.snapshot.Load().members) > 0 {
@@ -47,7 +46,7 @@ func (r *Ring) enterTokenless(ctx context.Context) error {
 func (r *Ring) tokenlessLocked(now time.Time) []Member {
 	byAddr := map[string]Member{}
 	for _, m := range r.gossip.tokenless(now) {
-		if !r.admitsLocked(process{m.ID, m.Addr, m.Incarnation}, m.Version, memberEntry{}) {
+		if !r.admitsLocked(process{m.ID, m.Addr, m.Incarnation}, m.Version, false) {
 			continue
 		}
 		m.Version = withoutProof(m.Version)

@@ -30,9 +30,6 @@ type Config struct {
 	OldSecret string
 	// Addr is the address at which the others call this member. The server's proofs of the secret are bound to it.
 	Addr string
-	// IsOlder reports whether the member at an address is trusted although its release cannot prove the secret; nil:
-	// none is.
-	IsOlder func(addr string) bool
 	// HTTPPort (server.http_listen_port) is named to clients that push to the wrong port; 0: it is not known.
 	HTTPPort int
 	// Tracer starts the spans of incoming calls; nil: there are none.

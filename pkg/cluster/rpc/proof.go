@@ -5,13 +5,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"net"
-	"net/netip"
-	"slices"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
-	grpcpeer "google.golang.org/grpc/peer"
 
 	"logstore/internal/secretproof"
 )
@@ -24,7 +20,8 @@ const (
 	// proveName is the only call that needs no secret.
 	proveName       = "prove"
 	headerChallenge = "logstore-challenge"
-	// headerProves marks the calls of the releases that prove the secret.
+	// headerProves goes with the secret. Without it, a member of release 0.16.0 would admit unproved processes on the
+	// caller's host.
 	headerProves = "logstore-proves"
 	maxProof     = 256
 )
@@ -45,8 +42,6 @@ func (p *Pool) dialProved(ctx context.Context, addr string) (net.Conn, error) {
 	switch {
 	case err == nil && p.cfg.keys().Verify(string(proof), proveName, addr, challenge):
 		return p.dial(ctx, addr)
-	case errors.Is(err, ErrSecret) && p.cfg.IsOlder != nil && p.cfg.IsOlder(addr):
-		return p.dial(ctx, addr) // Release 0.15.0 asks for the secret in every call.
 	case err == nil || errors.Is(err, ErrUnknown):
 		err = errUnproved
 	case !errors.Is(err, ErrCluster):
@@ -75,35 +70,4 @@ func (p *Pool) askProof(ctx context.Context, addr, challenge string) ([]byte, er
 		return nil, fromStatus(ctx, addr, err, stream.Trailer())
 	}
 	return proof, nil
-}
-
-// noteOlderCaller records the source of a call with the secret, if the caller is of release 0.15.0.
-func (s *Server) noteOlderCaller(ctx context.Context, md metadata.MD) {
-	if s.cfg.Secret == "" || first(md, headerProves) != "" {
-		return
-	}
-	if caller, ok := grpcpeer.FromContext(ctx); ok {
-		if source, err := netip.ParseAddrPort(caller.Addr.String()); err == nil {
-			s.olderCallers.Store(source.Addr().Unmap(), time.Now())
-		}
-	}
-}
-
-// OlderCalledFrom reports whether a member of release 0.15.0 has sent a call with the secret from the host of an
-// address since a time.
-func (s *Server) OlderCalledFrom(ctx context.Context, addr string, since time.Time) bool {
-	var callers []netip.Addr
-	for ip, last := range s.olderCallers.Range {
-		if !last.(time.Time).Before(since) {
-			callers = append(callers, ip.(netip.Addr))
-		}
-	}
-	if len(callers) == 0 {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Client.PingTimeout)
-	defer cancel()
-	host, _, _ := net.SplitHostPort(addr)
-	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // After an error there are none.
-	return slices.ContainsFunc(ips, func(ip netip.Addr) bool { return slices.Contains(callers, ip.Unmap()) })
 }

@@ -1,10 +1,8 @@
 package rpc
 
 import (
-	"net"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
@@ -28,7 +26,7 @@ func startPeer(t *testing.T, prove func(addr, challenge string) (string, error))
 		md, _ := metadata.FromIncomingContext(stream.Context())
 		if first(md, headerSecret) != "" {
 			hasSecret.Store(true)
-			return sendMessage(stream, pingAnswer, maxFrame)
+			return sendMessage(stream, nil, maxFrame)
 		}
 		proof, err := prove(l.Addr().String(), first(md, headerChallenge))
 		if err != nil {
@@ -52,17 +50,15 @@ func TestSecretGoesOnlyToPeersThatProveIt(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		prove   func(addr, challenge string) (string, error)
-		isOlder bool
 		trusted bool
 	}{
 		{name: "a member", trusted: true, prove: func(addr, challenge string) (string, error) {
 			return keys.Prove(proveName, addr, challenge), nil
 		}},
-		{name: "an older member", prove: failWith(ErrSecret), isOlder: true, trusted: true},
 		{name: "a store without a secret", prove: failWith(nil)},
-		{name: "an older store that the ring has not admitted", prove: failWith(ErrSecret)},
-		{name: "an older store without a secret, at a member's address", prove: failWith(ErrUnknown), isOlder: true},
-		{name: "another cluster, at a member's address", prove: failWith(ErrCluster), isOlder: true},
+		{name: "a store that asks for the secret first", prove: failWith(ErrSecret)},
+		{name: "a store that does not know the call", prove: failWith(ErrUnknown)},
+		{name: "another cluster, at a member's address", prove: failWith(ErrCluster)},
 		{name: "the proof for an earlier challenge", prove: func(addr, _ string) (string, error) {
 			return keys.Prove(proveName, addr, "earlier"), nil
 		}},
@@ -72,9 +68,7 @@ func TestSecretGoesOnlyToPeersThatProveIt(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			addr, hasSecret := startPeer(t, c.prove)
-			cfg := configWithSecret()
-			cfg.IsOlder = func(at string) bool { return c.isOlder && at == addr }
-			_, err := startPool(t, cfg, nil).Call(t.Context(), addr, pingName, nil)
+			_, err := startPool(t, configWithSecret(), nil).Call(t.Context(), addr, pingName, nil)
 			require.Equal(t, c.trusted, err == nil, "%v", err)
 			require.Equal(t, c.trusted, hasSecret.Load())
 		})
@@ -102,34 +96,4 @@ func TestAddressChangesHands(t *testing.T) {
 	serveMember(t, cfg, listen(t, m.addr))
 	require.Eventually(t, answers, eventually, tick)
 	require.False(t, p.Refuses(m.addr))
-}
-
-func TestOlderCalledFrom(t *testing.T) {
-	cfg, began := configWithSecret(), time.Now()
-	m, p := startMember(t, cfg), startPool(t, cfg, nil)
-	callAsOlder := func(secret string) error {
-		conn, err := grpc.NewClient("passthrough:///"+m.addr, p.dialOptions(p.dial)...)
-		require.NoError(t, err)
-		defer func() { require.NoError(t, conn.Close()) }()
-		ctx := metadata.AppendToOutgoingContext(t.Context(), headerSecret, secret)
-		stream, err := conn.NewStream(ctx, &oneFrameDesc, service+pingName)
-		require.NoError(t, err)
-		_ = sendMessage(stream, nil, maxFrame) // Receiving returns the cause of an error.
-		_, err = receiveMessage(stream, maxFrame, nil)
-		return err
-	}
-	called := func(host string, since time.Time) bool {
-		return m.OlderCalledFrom(t.Context(), net.JoinHostPort(host, "9095"), since)
-	}
-
-	_, err := p.Call(t.Context(), m.addr, pingName, nil)
-	require.NoError(t, err)
-	require.Error(t, callAsOlder("wrong"))
-	require.False(t, called("127.0.0.1", began), "neither this release nor a wrong secret vouches for a host")
-
-	require.NoError(t, callAsOlder(cfg.Secret))
-	require.True(t, called("127.0.0.1", began))
-	require.True(t, called("localhost", began))
-	require.False(t, called("127.0.0.2", began))
-	require.False(t, called("127.0.0.1", time.Now().Add(time.Second)))
 }

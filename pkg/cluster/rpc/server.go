@@ -54,8 +54,6 @@ type Server struct {
 	health  *health.Server
 	// stopping is closed when push streams must end.
 	stopping chan struct{}
-	// olderCallers has the time of the last call from each IP address of a member that cannot prove the secret.
-	olderCallers sync.Map
 
 	mu       sync.RWMutex
 	handlers map[string]StreamHandler
@@ -173,7 +171,6 @@ func (s *Server) run(ctx context.Context, name string, stream grpc.ServerStream)
 	if !s.cfg.acceptsSecret(md.Get(headerSecret)) {
 		return ErrSecret
 	}
-	s.noteOlderCaller(ctx, md)
 	if id := first(md, headerTenant); id != "" {
 		ctx = tenant.Inject(ctx, id)
 	}
