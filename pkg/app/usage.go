@@ -58,7 +58,7 @@ func (a *App) newUsageReporter() *usage.Reporter {
 func (a *App) ownUsage(q usage.Question, started time.Time) usage.Answer {
 	inventory, failed := a.inventory.Last()
 	answer := usage.Answer{Member: a.ring.Self().ID, ListingFailed: failed}
-	answer.Discards = q.Discards(&a.discards)
+	answer.Discards = a.discards.Counts(q.WantsDiscards)
 	if a.writes() {
 		answer.CountsSince = started
 	}

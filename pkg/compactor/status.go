@@ -38,8 +38,6 @@ type Status struct {
 // SkipIndexesLeft counts the chunks of past days whose skip indexes the leader has yet to build.
 type SkipIndexesLeft struct {
 	Missing int `json:"missing"`
-	// Outdated is 0. The web page of release 0.15.0 fails without it.
-	Outdated int `json:"outdated"`
 }
 
 // status is shared between passes and the page.

@@ -21,7 +21,7 @@ type Question struct {
 	DiscardsOf []string `json:"discards_of,omitempty"`
 	AllTenants bool     `json:"all_tenants,omitempty"`
 	Disks      bool     `json:"disks,omitempty"`
-	// Shortened asks for the counts of shortened records, too. The page of release 0.9.0 fails on that outcome.
+	// Shortened is always sent. Without it, a member of release 0.16.0 leaves out the counts of shortened records.
 	Shortened bool `json:"shortened,omitempty"`
 }
 
@@ -33,13 +33,6 @@ func (q Question) Wants(tenant string) bool {
 // WantsDiscards reports whether the question is about the discards of a tenant.
 func (q Question) WantsDiscards(tenant string) bool {
 	return q.Wants(tenant) || slices.Contains(q.DiscardsOf, tenant)
-}
-
-// Discards returns the counts that the question asks for.
-func (q Question) Discards(counter *discards.Counter) []discards.Count {
-	return slices.DeleteFunc(counter.Counts(q.WantsDiscards), func(c discards.Count) bool {
-		return c.Outcome == discards.Shortened && !q.Shortened
-	})
 }
 
 // Answer has the figures in the memory of one member.

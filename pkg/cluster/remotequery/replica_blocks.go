@@ -16,12 +16,8 @@ type identifiedBlock struct {
 	size int
 }
 
-// The flags of an identified block.
-const (
-	blockSealed byte = 1 << iota
-	// blockHasSymbolSum is always set. Release 0.15.0 reads the second checksum only then.
-	blockHasSymbolSum
-)
+// blockSealed is the only flag of an identified block. Other bits are ignored.
+const blockSealed byte = 1
 
 // appendBlockIDs writes the IDs and sizes of a chunk's blocks.
 func appendBlockIDs(b []byte, index logql.ReplicaIndex) []byte {
@@ -29,9 +25,9 @@ func appendBlockIDs(b []byte, index logql.ReplicaIndex) []byte {
 	b = binary.AppendUvarint(b, uint64(n))
 	for i := range n {
 		id := index.ID(i)
-		flags := blockHasSymbolSum
+		var flags byte
 		if id.Sealed {
-			flags |= blockSealed
+			flags = blockSealed
 		}
 		b = binary.AppendVarint(b, id.MinTime)
 		b = binary.AppendUvarint(b, uint64(id.MaxTime-id.MinTime))

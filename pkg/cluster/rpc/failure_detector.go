@@ -17,10 +17,6 @@ import (
 // pingName is the call that checks whether a member answers.
 const pingName = "ping"
 
-// pingAnswer makes members of earlier releases warn whenever a member is missing: they take it for a count of
-// unreplicated streams. They cannot read the register of package completeness.
-var pingAnswer = []byte{formatVersion, 1}
-
 // ping checks whether a member answers in time and updates its state. A busy machine may miss one ping, so a second one
 // follows at once.
 func (p *Pool) ping(ctx context.Context, m *peer) {

@@ -83,7 +83,7 @@ func NewServer(cfg Config, reg prometheus.Registerer, log *slog.Logger) (*Server
 	}
 	s.grpc = grpc.NewServer(opts...)
 	grpc_health_v1.RegisterHealthServer(s.grpc, s.health)
-	s.Handle(pingName, func(context.Context, []byte) ([]byte, error) { return pingAnswer, nil })
+	s.Handle(pingName, func(context.Context, []byte) ([]byte, error) { return nil, nil })
 	return s, nil
 }
 
