@@ -34,7 +34,7 @@ func (p *memChunk) digestLocked(within model.Interval) logql.Digest {
 	if !p.summaries.digest.valid {
 		return logql.Digest{}
 	}
-	d := logql.Digest{Group: p.stream.hash, Covered: p.state == chunkOpen && len(p.covers) > 0}
+	d := logql.Digest{Group: p.stream.hash}
 	if p.state == chunkIndexed {
 		// A delete request may hide lines of this chunk by its key, so it stands only for chunks with that key.
 		d.Group ^= xxhash.Sum64String(p.key)

@@ -63,9 +63,6 @@ type Stream struct {
 	Labels labels.Labels
 	// Chunks may overlap in time and may hold the same entry twice; they are in no particular order.
 	Chunks []LazyChunk
-	// Reduce, if it is set, may be given the chunks of all sources. It returns chunks with the same entries and fewer
-	// duplicates, and may change its argument.
-	Reduce func([]LazyChunk) []LazyChunk
 }
 
 // LazyChunk is a part of a stream that is read when a query needs it: a chunk in the bucket, or what an ingester holds

@@ -27,8 +27,6 @@ type Digest struct {
 	// Sum and Bytes are digest.Slices.Total.
 	Sum   uint64
 	Bytes int
-	// Covered is set if a peer has stored a chunk that overlaps this one, and this one is not about to be flushed.
-	Covered bool
 }
 
 // ReplicaIndex is a BlockIndex that identifies its blocks.
@@ -47,7 +45,7 @@ type SliceEntries struct {
 
 // ReadSlices reads some slices, at least one, of a chunk in the memory of this process.
 func ReadSlices(ctx context.Context, c ReplicaChunk, wanted digest.Slices) (SliceEntries, error) {
-	blocks, err := ReadOverlapping(ctx, c, wanted, ReadOptions{Sequence: true})
+	blocks, err := readOverlapping(ctx, c, wanted)
 	if err != nil {
 		return SliceEntries{}, err
 	}
@@ -60,8 +58,8 @@ func ReadSlices(ctx context.Context, c ReplicaChunk, wanted digest.Slices) (Slic
 	return read, err
 }
 
-// ReadOverlapping returns at least the blocks of a chunk that may have entries of some slices.
-func ReadOverlapping(ctx context.Context, c LazyChunk, wanted digest.Slices, opts ReadOptions) (*chunk.Chunk, error) {
+// readOverlapping returns at least the blocks of a chunk that may have entries of some slices.
+func readOverlapping(ctx context.Context, c LazyChunk, wanted digest.Slices) (*chunk.Chunk, error) {
 	index, err := c.BlockIndex(ctx, nil, 0)
 	if err != nil {
 		return nil, err
@@ -73,7 +71,7 @@ func ReadOverlapping(ctx context.Context, c LazyChunk, wanted digest.Slices, opt
 	if len(numbers) == 0 {
 		return &chunk.Chunk{}, nil
 	}
-	return index.Read(ctx, numbers, opts)
+	return index.Read(ctx, numbers, ReadOptions{Sequence: true})
 }
 
 // OverlappingBlocks returns the numbers of the blocks that may have entries of some slices.

@@ -9,10 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/deletes"
-	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/logqltest/chunktest"
-	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -63,22 +61,6 @@ func TestChunkAcceptanceOfDifferences(t *testing.T) {
 
 	ofPeer := lastChunkOf(t, startMembers(t, []*heldStreams{own, holdOne(t, entries)}).members[0])
 	accept(t, ofPeer.(*differenceChunk), lacking)
-
-	src := Union(startMembers(t, []*heldStreams{own}).members[0], &storedStreams{heldStreams: holdOne(t, entries)})
-	accept(t, lastChunkOf(t, src).(*uncomparedCover), chunktest.Expected{Entries: entries, Stored: true})
-	accept(t, lastChunkOf(t, src).(*differenceChunk), lacking)
-}
-
-func TestChunkAcceptanceOfACoverWithASkipIndex(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 30, Described: &skipindex.Options{MaxBytes: 1 << 10}})
-	entries := chunktest.Entries(0, 100)
-	for _, e := range entries {
-		src.Add(labels.FromStrings("app", "shop"), e)
-	}
-	stored := lastChunkOf(t, src)
-	want := chunktest.Expected{Entries: entries, Sizes: []logql.SizeKind{logql.BlockStats}, Indexed: true}
-	accept(t, stored, want)
-	accept(t, &uncomparedCover{stored: stored, longer: storedCopy{stored}, differences: newDifferences()}, want)
 }
 
 func TestMaskedChunkFailsOverToTheBucket(t *testing.T) {

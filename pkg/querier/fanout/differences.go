@@ -23,8 +23,7 @@ const (
 type differenceKey struct {
 	tenant string
 	group  uint64
-	// The difference has the entries of minuend without those of subtrahend. Each is a sum of slices, or the hash of
-	// a stored chunk's key.
+	// The difference has the entries of minuend without those of subtrahend. Each is a sum of slices.
 	minuend    uint64
 	subtrahend uint64
 }

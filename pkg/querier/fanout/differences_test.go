@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,7 +19,6 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/logqltest/chunktest"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
@@ -28,15 +26,10 @@ import (
 )
 
 // storedStreams is a bucket with one chunk for each stream.
-type storedStreams struct {
-	*heldStreams
-	opened atomic.Int64
-	lost   bool
-}
+type storedStreams struct{ *heldStreams }
 
 type storedChunk struct {
 	logql.Unindexed
-	bucket  *storedStreams
 	content *chunk.Chunk
 	ref     model.ChunkRef
 }
@@ -48,7 +41,7 @@ func (s *storedStreams) Select(ctx context.Context, sel logql.Selection) ([]logq
 		sum, _ := s.slices[stream.Labels].Total()
 		ref := model.ChunkRef{Fingerprint: stream.Labels.Hash(), From: c.From, Through: c.Through}
 		ref.Checksum = uint32(sum)
-		stream.Chunks[0] = &storedChunk{bucket: s, content: c, ref: ref}
+		stream.Chunks[0] = &storedChunk{content: c, ref: ref}
 	}
 	return streams, err
 }
@@ -57,14 +50,7 @@ func (c *storedChunk) Key() string                 { return schema.ContentKey(c.
 func (c *storedChunk) Identity() logql.Identity    { return logql.StoredIdentity(&c.ref, "") }
 func (c *storedChunk) Bounds() (first, last int64) { return c.ref.Bounds() }
 
-func (c *storedChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
-	c.bucket.opened.Add(1)
-	if c.bucket.lost {
-		logql.FetchStatsOf(ctx).Lose("a chunk")
-		return &chunk.Chunk{}, nil
-	}
-	return c.content, nil
-}
+func (c *storedChunk) Open(context.Context) (*chunk.Chunk, error) { return c.content, nil }
 
 // drawReplicas gives the entries of each stream to two of three members. The replicas are equal, or one is behind, or
 // each lacks entries that the other has, or the third member has stood in for one. Two sets of chunks in the bucket
@@ -253,34 +239,4 @@ func TestDifferencesKeepTheOrderOfTies(t *testing.T) {
 		}
 		require.Equal(t, "zyxwvuts", strings.Join(lines, ""))
 	}
-}
-
-func TestCoversAreComparedOnce(t *testing.T) {
-	for name, test := range map[string]struct{ memory, cover, longer []refeval.Entry }{
-		"within memory":         {memory: podLines(0, 100), cover: podLines(0, 60)},
-		"partly within memory":  {memory: podLines(10, 100), cover: podLines(0, 60)},
-		"within a stored chunk": {memory: podLines(80, 100), cover: podLines(20, 30), longer: podLines(0, 80)},
-	} {
-		c := startMembers(t, []*heldStreams{hold(t, test.memory, 1000)})
-		covers := &storedStreams{heldStreams: hold(t, test.cover, 1000), lost: true}
-		src := Union(c.members[0], covers, &storedStreams{heldStreams: hold(t, test.longer, 1000)})
-		linesOfAPod(t, src)
-		covers.lost = false
-		require.EqualValues(t, 100, linesOfAPod(t, src), name)
-
-		opened, merged := covers.opened.Load(), mergedBlocks()
-		require.EqualValues(t, 100, linesOfAPod(t, src), name)
-		require.Equal(t, opened, covers.opened.Load(), name)
-		require.Equal(t, merged, mergedBlocks(), name)
-		require.EqualValues(t, len(test.memory)/pods, linesOfAPod(t, Union(c.members[0])), "%s, deleted", name)
-	}
-}
-
-func TestCoverIsOpenedOnceToBeReadAndCompared(t *testing.T) {
-	entries := chunktest.Entries(0, 100)
-	covers := &storedStreams{heldStreams: holdOne(t, entries[:60])}
-	src := Union(startMembers(t, []*heldStreams{holdOne(t, entries[10:])}).members[0], covers)
-	require.Len(t, linesOf(t, []logql.LazyChunk{lastChunkOf(t, src)}), 60)
-	require.Len(t, linesOf(t, []logql.LazyChunk{lastChunkOf(t, src)}), 10)
-	require.EqualValues(t, 1, covers.opened.Load())
 }

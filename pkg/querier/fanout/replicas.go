@@ -20,8 +20,7 @@ import (
 //     subtracts its own entries. The difference is cached, and takes the place of the peer's chunk (differences.go).
 //  4. Otherwise the query reads the peer's blocks that overlap these slices, when it needs them (peer_chunk.go).
 //
-// Chunks that peers have stored are reduced in the same way (covers.go). Each step drops only entries that the query
-// reads elsewhere, and the engine drops the duplicates that are left.
+// Each step drops only entries that the query reads elsewhere, and the engine drops the duplicates that are left.
 
 const (
 	// maxDiffering bounds the bytes of the slices that are read to find the difference of one chunk.
@@ -85,10 +84,8 @@ func (c *comparison) reduce(ctx context.Context, streams []logql.Stream) ([]logq
 			}
 		}
 	}
-	reduceCovers := c.reduceCovers
 	for i := range streams {
 		s := &streams[i]
-		s.Reduce = reduceCovers
 		left := s.Chunks[:0]
 		for _, lazy := range s.Chunks {
 			if p, ok := lazy.(*peerChunk); ok {

@@ -97,7 +97,7 @@ func (h *heldStreams) Select(_ context.Context, sel logql.Selection) (found []lo
 			p.blocks = append(p.blocks, skipindex.Block{MinTime: b.MinTime, MaxTime: b.MaxTime, Entries: b.Entries})
 		}
 		sum, bytes := h.slices[stream].Overlapping(sel.Interval.Start, sel.Interval.End-1).Total()
-		d := logql.Digest{Group: labels.StableHash(stream), Sum: sum, Bytes: bytes, Covered: true}
+		d := logql.Digest{Group: labels.StableHash(stream), Sum: sum, Bytes: bytes}
 		held := sizedMemoryChunk{p, c.Bytes(), d, stream, h}
 		found = append(found, logql.Stream{Labels: stream, Chunks: []logql.LazyChunk{held}})
 	}

@@ -6,7 +6,6 @@ var (
 	equalSlices        = shortcut.New("members: equal slices read once")
 	fetchedSlices      = shortcut.New("members: only differing slices fetched")
 	cachedDifferences  = shortcut.New("members: cached difference of a slice")
-	reducedCovers      = shortcut.New("members: stored chunk replaced by its difference")
 	cachedDescriptions = shortcut.New("members: cached description of a block")
 	sharedQueries      = shortcut.New("members: query evaluated in shares")
 	reusedShares       = shortcut.New("members: shares of a recent query")
@@ -15,6 +14,5 @@ var (
 
 var (
 	recentSharesSwitch = shortcut.NewSwitch("recent-shares")
-	coversSwitch       = shortcut.NewSwitch("covers")
 	descriptionsSwitch = shortcut.NewSwitch("descriptions")
 )

@@ -27,13 +27,7 @@ func (u union) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream,
 		}
 		lists = append(lists, streams)
 	}
-	streams := joinStreams(lists)
-	for i := range streams {
-		if s := &streams[i]; s.Reduce != nil && len(s.Chunks) > 1 {
-			s.Chunks, s.Reduce = s.Reduce(s.Chunks), nil
-		}
-	}
-	return streams, nil
+	return joinStreams(lists), nil
 }
 
 // joinStreams joins the streams of equal labels, those of earlier lists first. The first list that is not empty is
