@@ -186,8 +186,9 @@ func onWorker[T any](
 // errAnswer is wrapped by the error for an answer that cannot be read.
 var errAnswer = errors.New("cannot read the response to a subquery")
 
-// errRefused is returned for a member that has other delete requests, or queries other members, than this one: delete
-// requests reach all members within seconds. Its part would be inconsistent with the rest, and with the cache key.
+// errRefused is returned for a member of another release, or one that has other delete requests, or queries other
+// members, than this one: delete requests reach all members within seconds. Its part would be inconsistent with the
+// rest, and with the cache key.
 var errRefused = errors.New("cannot run the subquery on a peer: the member has a different view of the delete " +
 	"requests or the cluster")
 
@@ -216,15 +217,15 @@ func (r *request) call(ctx context.Context, member string, sub *subquery) (*answ
 	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, sub.query), fanout.Delegate(ctx, r.ids, read)
 	sub.policy, sub.rule = labelpolicy.From(ctx), r.rule
 	answer, err := r.q.deps.Peers.Call(ctx, member, appendSubquery(nil, sub))
+	if err != nil && strings.Contains(err.Error(), otherVersionError) {
+		return nil, errRefused
+	}
 	if err != nil {
 		return nil, err
 	}
 	a, err := decodeAnswer(answer)
 	if err != nil {
 		return nil, err
-	}
-	if a.refused {
-		return nil, errRefused
 	}
 	r.q.metrics.subqueries.WithLabelValues("remote").Inc()
 	r.mu.Lock()
@@ -244,6 +245,9 @@ func (r *request) call(ctx context.Context, member string, sub *subquery) (*answ
 // Serve runs a part of a query of another member, for the tenant or tenants of the context, when it is its turn here.
 func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	sub, err := decodeSubquery(req)
+	if errors.Is(err, errRefused) {
+		return []byte(refusal), nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -254,11 +258,11 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	var query engine.Query
 	if sub.volume == nil {
 		query = sub.query.Common()
-		query.Levels = q.levelsOf(ids, strings.HasSuffix(sub.cacheKey, levelsAsked))
+		query.Levels = q.levelsOf(ids, query.Levels.Asked)
 		sub.query = sub.query.With(query)
 	}
 	if sub.cacheKey != q.partKey(ids, sub.query) {
-		return appendAnswer(nil, &answer{refused: true}), nil
+		return []byte(refusal), nil
 	}
 	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))
 	defer leave()

@@ -31,11 +31,7 @@ func (q *Querier) levelsOf(ids []string, asked bool) pipeline.Levels {
 	return l
 }
 
-// levelsAsked ends the levelsKey of a query that asks for levels. The text of a part need not show that its query does.
-const levelsAsked = "with levels"
-
-// levelsKey is equal for rules that give the same levels. It is empty if all entries have their stored level, as in
-// earlier releases. Otherwise their cached results are not found, and their members refuse the parts of the query.
+// levelsKey is equal for rules that give the same levels. It is empty if all entries have their stored level.
 func levelsKey(ids []string, l *pipeline.Levels) string {
 	disallowed := func(id string) bool { return l.Tenants[id].Disallowed }
 	if len(l.BeforeV13) == 0 && !slices.ContainsFunc(ids, disallowed) {
@@ -50,7 +46,7 @@ func levelsKey(ids []string, l *pipeline.Levels) string {
 		}
 	}
 	if l.Asked {
-		key = append(key, levelsAsked...)
+		key = append(key, "with levels"...)
 	}
 	return string(key)
 }

@@ -2,7 +2,9 @@ package querier
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -44,13 +46,13 @@ func sampleAnswers() []*answer {
 	a, b := labels.FromStrings("app", "a"), labels.FromStrings("app", "b", "pod", "p")
 	series := []engine.Series{{Labels: a, Points: []engine.Point{{T: 1, V: 0.5}, {T: 61, V: -2}}}, {Labels: b, Points: []engine.Point{}}}
 	stats := engine.Stats{Streams: 1, BytesProcessed: 1 << 40, BlocksSkipped: 3, QueueTime: time.Second, Subqueries: 2}
-	stats.BucketRequests, stats.BucketBytes = 7, 7000
+	stats.BucketRequests, stats.BucketBytes, stats.BytesCountedBefore = 7, 7000, 70
+	stats.Parts = []engine.PartStats{{Part: 1 << 63}}
 	return []*answer{
 		{result: engine.Result{Value: engine.Matrix(series), Stats: stats, Warnings: []string{"w"}}},
 		{result: engine.Result{Value: engine.Vector(series)}, incomplete: true},
 		{result: engine.Result{Value: engine.Matrix{{Labels: a, Points: series[0].Points, Rests: []float64{0, 1e-17}}, series[1]}}},
 		{result: engine.Result{Value: engine.Scalar{T: 5, V: 2.5}}},
-		{refused: true},
 		{result: engine.Result{Value: engine.Streams{
 			{Labels: a, Entries: []engine.LogEntry{
 				{Timestamp: 9, Line: "x", Metadata: b, Origin: engine.Origin{Stream: b, Rank: 1}}, {Timestamp: 3, Line: "", Parsed: a},
@@ -95,6 +97,31 @@ func TestSubqueryMessages(t *testing.T) {
 	require.Equal(t, engine.SeriesError(3).Error(), failed.failed.Error())
 }
 
+// A member of another version must take the rejection of a part for a refusal, and run the part elsewhere.
+func TestFormatOfRefusals(t *testing.T) {
+	for _, version := range []byte{2, 3, subqueryVersion + 1} {
+		got, err := new(Querier).Serve(t.Context(), []byte{version, 0})
+		require.NoError(t, err)
+		require.Equal(t, []byte{1, 0, 0, 0, 5}, got)
+		_, err = decodeAnswer(got)
+		require.ErrorIs(t, err, errRefused)
+	}
+	require.Equal(t, "cannot decode a subquery: unknown version", otherVersionError)
+}
+
+// A change of these bytes needs a new subqueryVersion.
+func TestFormatOfSubqueries(t *testing.T) {
+	var b []byte
+	for _, q := range sampleSubqueries(t) {
+		b = appendSubquery(b, q)
+	}
+	for _, a := range sampleAnswers() {
+		b = appendAnswer(b, a)
+	}
+	const want = "9220a62a360cc8964078074f5bad74fa3dca7bcfd38ff26e1760190772c7af90"
+	require.Equal(t, want, fmt.Sprintf("%x", sha256.Sum256(b)))
+}
+
 func FuzzSubquery(f *testing.F) {
 	for _, q := range sampleSubqueries(f) {
 		f.Add(appendSubquery(nil, q))
@@ -136,6 +163,4 @@ func TestNamesOfAnAnswer(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, names, got.result.Names)
 	}
-	require.Nil(t, namesOf(nil), "the numbers of release 0.10.0 end before the names")
-	require.Nil(t, namesOf([]int64{2, 7, 1}), "a list that is cut short")
 }

@@ -148,7 +148,7 @@ func (r *request) serveTally(v VolumeRequest, share *logql.Share) (a answer, err
 func appendVolumeRequest(b []byte, v *VolumeRequest) []byte {
 	b = remotequery.AppendMatchers(b, v.Matchers)
 	b = binary.AppendVarint(binary.AppendVarint(b, v.Interval.Start), v.Interval.End)
-	b = appendFlag(appendFlag(binary.AppendVarint(b, v.Step), v.ByLabel), v.totalsOnly)
+	b = appendFlags(binary.AppendVarint(b, v.Step), v.ByLabel, v.totalsOnly)
 	b = binary.AppendUvarint(b, uint64(len(v.TargetLabels)))
 	for _, name := range v.TargetLabels {
 		b = decbuf.AppendString(b, name)
@@ -160,7 +160,7 @@ func appendVolumeRequest(b []byte, v *VolumeRequest) []byte {
 func (d *decoder) volumeRequest() *VolumeRequest {
 	v := &VolumeRequest{Matchers: remotequery.ReadMatchers(&d.Buf)}
 	v.Interval.Start, v.Interval.End, v.Step = d.Varint(), d.Varint(), d.Varint()
-	v.ByLabel, v.totalsOnly = d.Byte() != 0, d.Byte() != 0
+	v.ByLabel, v.totalsOnly = d.flag(), d.flag()
 	for range d.Count(1) {
 		v.TargetLabels = append(v.TargetLabels, d.Text())
 	}

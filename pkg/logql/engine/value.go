@@ -156,31 +156,21 @@ type FetchStats struct {
 	Time time.Duration
 }
 
-// Fields returns the numbers that add up over the parts of a query, in a stable order. The list is closed, because
-// members find the Parts behind it.
+// Fields returns the numbers that add up over the parts of a query, in a stable order. Members exchange them, so
+// a change of the list needs a new version of subqueries.
 func (s *Stats) Fields() []*int64 {
 	return []*int64{
 		&s.Streams, &s.ChunksOpened, &s.BlocksDecompressed, &s.BlocksSkipped, &s.BlocksDescribed, &s.BytesProcessed, &s.LinesProcessed,
 		&s.PostFilterLines, &s.MetadataBytesProcessed, &s.EntriesReturned, &s.Subqueries, (*int64)(&s.QueueTime),
 		&s.Chunks.FromCache, &s.Chunks.FromBucket, &s.Chunks.BytesFromCache, &s.Chunks.BytesFromBucket, (*int64)(&s.Chunks.Time),
-		&s.ChunksReaching, &s.BlocksColumnar,
+		&s.ChunksReaching, &s.BlocksColumnar, &s.BucketRequests, &s.BucketBytes, &s.BytesCountedBefore,
 	}
-}
-
-// LaterFields returns the other numbers that add up, in a stable order. This list is closed, too, because members
-// find Result.Names behind it. The third number is unused.
-func (s *Stats) LaterFields() []*int64 {
-	return []*int64{&s.BucketRequests, &s.BucketBytes, new(int64), &s.BytesCountedBefore}
 }
 
 // Add adds the statistics of another part of the query; ExecTime is left to the caller.
 func (s *Stats) Add(o Stats) {
 	to := s.Fields()
 	for i, n := range o.Fields() {
-		*to[i] += *n
-	}
-	to = s.LaterFields()
-	for i, n := range o.LaterFields() {
 		*to[i] += *n
 	}
 	for i := range o.Parts {
