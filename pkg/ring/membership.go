@@ -31,7 +31,8 @@ func (r *Ring) receive(entries []memberEntry) (news []memberEntry) {
 			r.receiveOwnLocked(e)
 			continue
 		}
-		if r.obsoleteLocked(e, now) || e.Body.Version > 0 && !r.admitsLocked(e.process(), e.Body.Build, e.Body.State == Left) {
+		hasLeft := e.Body.State == Left
+		if r.obsoleteLocked(e, now) || e.Body.Version > 0 && !r.admitsLocked(e.process(), e.Body.Build, hasLeft) {
 			continue
 		}
 		_, known := r.state[e.ID]
