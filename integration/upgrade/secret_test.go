@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,16 +18,14 @@ import (
 
 // TestUpgradeWithSecret upgrades three members and a reader one by one under load, and rolls them back. Meanwhile a
 // store without the secret, with a bucket of its own, tries to join. The ring must stay whole, and no member of either
-// release may admit that store.
+// release may admit that store, and each warns of it.
 func TestUpgradeWithSecret(t *testing.T) {
 	old := os.Getenv("LOGSTORE_OLD")
 	if old == "" {
 		t.Skip("make soak runs it: LOGSTORE_OLD must name the program of an older version")
 	}
-	if !harness.MayLayCables(t) {
-		return
-	}
-	c := harness.NewCabledCluster(t, 0, "-memberlist.cluster-label=logs", "-logstore.auth.cluster-secret=s3cret")
+	c := harness.NewCluster(t, 0, "-memberlist.cluster-label=logs", "-logstore.auth.cluster-secret=s3cret",
+		"-querier.tsdb-max-bytes-per-shard=50KB") // Peers run parts, as for a large query.
 	c.Size, c.Bin = 3, old
 	for range 3 {
 		c.Add().Launch()
@@ -60,27 +59,36 @@ func TestUpgradeWithSecret(t *testing.T) {
 			}
 		}
 	}
+	requireWarning := func(p *harness.Process, times int) {
+		harness.Eventually(t, time.Minute, "the warning of the stranger at "+p.URL, func() bool {
+			return strings.Count(p.Log(), "peer has not proved the cluster secret") >= times
+		})
+	}
 	replace := func(p *harness.Process, bin string) {
 		load.PushTo(slices.DeleteFunc(slices.Clone(c.Members), func(m *harness.Process) bool { return m == p })...)
 		require.NoError(t, p.Stop())
 		p.Bin = bin
 		p.Start()
+		requireWarning(p, 1)
 		load.PushTo(c.Members...)
 		requireWholeRing()
 		moreLoad()
 		load.Quiet(t, fmt.Sprintf("%s runs %q", p.URL, bin), time.Now(), false)
+		for _, m := range processes {
+			require.NotContains(t, m.Log(), "unknown version", "a refused part of a query is no failure")
+		}
 	}
 
-	// The reader comes last, so that all upgraded members have to admit it.
 	for _, p := range processes {
 		replace(p, "")
 	}
-	for _, bin := range []string{old, ""} {
+	for i, bin := range []string{old, ""} {
 		stranger.Kill()
 		stranger.Bin, stranger.Dir = bin, t.TempDir()
 		stranger.Start()
 		moreLoad()
 		requireWholeRing()
+		requireWarning(reader, 2+i)
 		require.Zero(t, stranger.Metric("loki_ingester_memory_streams"))
 	}
 	harness.Eventually(t, time.Minute, "a result without a warning", func() bool {
