@@ -43,6 +43,18 @@ func TestOrderOfEvidence(t *testing.T) {
 	}
 }
 
+func TestLevelFieldThatIsAnObject(t *testing.T) {
+	assertDetected(t, map[Level][]string{
+		Error: {
+			`{"text":"card refused\n","record":{"level":{"icon":"❌","name":"ERROR","no":40},"line":7}}`,
+			`{"message":"boom","level":{"name":"ERROR","value":1000}}`,
+			`{"message":"boom","level":{"value":1000},"severity":"error"}`,
+		},
+		Debug:   {`{"categoryName":"app","data":["no error"],"level":{"level":10000,"levelStr":"DEBUG"}}`},
+		Unknown: {`{"message":"entered","level":{"name":"dungeon"}}`},
+	})
+}
+
 func TestLevelsInWrappers(t *testing.T) {
 	const stderr = `[09-Jan-2027 08:15:02] WARNING: [pool www] child 7 said into stderr: `
 	const klog = "0109 08:15:02.000001 1 sync.go:88] "
