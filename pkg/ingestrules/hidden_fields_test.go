@@ -153,3 +153,37 @@ func TestWordsOfRulesSkipTheStream(t *testing.T) {
 	assert.NotEmpty(t, stored(set, "served", model.Pair{Name: "log.iostream", Value: "stderr"}))
 	assert.Empty(t, stored(set, "served", model.Pair{Name: "log.iostream", Value: "errands"}))
 }
+
+func TestWordOfACarrierIsUndecided(t *testing.T) {
+	e := wire.PushEntry{Line: []byte("panic for " + secret), Metadata: []model.Pair{{Name: "stream", Value: "stderr"}}}
+	for search, want := range map[string][2]bool{
+		"stderr":                {false, true},
+		"-stderr":               {false, true},
+		"-(err OR timeout)":     {false, true},
+		"-(-err -timeout)":      {false, true},
+		"panic OR stderr":       {true, true},
+		"timeout stderr":        {false, false},
+		"stream:stderr":         {true, true},
+		"-stream:stderr":        {false, false},
+		"-stdout -stream:other": {true, true},
+	} {
+		dropped, masked := outcome(t, search, map[string]string{}, e)
+		assert.Equal(t, want, [2]bool{dropped, masked}, search)
+	}
+}
+
+func TestMaskAppliesUnderTheApparentLevel(t *testing.T) {
+	for _, test := range []struct {
+		line, level string
+		masked      bool
+	}{
+		{"01-09 20:47 shop.cart  DEBUG    sent to ", "unknown", true},
+		{"01-09 20:47 shop.cart  sent to ", "unknown", false},
+		{"sent the debug dump to ", "error", false},
+	} {
+		level := []model.Pair{{Name: "detected_level", Value: test.level}}
+		e := wire.PushEntry{Line: []byte(test.line + secret), Metadata: level}
+		dropped, masked := outcome(t, "level:debug", map[string]string{}, e)
+		assert.Equal(t, [2]bool{false, test.masked}, [2]bool{dropped, masked}, test.line)
+	}
+}

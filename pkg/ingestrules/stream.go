@@ -6,6 +6,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
@@ -122,7 +123,7 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 			if r.labelFilters == nil {
 				r.labelFilters = r.filters.ForStream(s.labels)
 			}
-			if !r.labelFilters.Keeps(e.Timestamp, e.Line, completed) {
+			if !r.labelFilters.Keeps(e.Timestamp, e.Line, completed) && !r.matchesApparentLevel(e, completed) {
 				continue
 			}
 		}
@@ -152,6 +153,22 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 		s.masked = true
 	}
 	return completed, true
+}
+
+// matchesApparentLevel reports whether a mask matches a line of unknown level under the level that the line seems to
+// have. The word DEBUG in an unknown header is too weak a reason to drop a line, but enough to hide its secret.
+func (r *boundRule) matchesApparentLevel(e *wire.PushEntry, metadata []model.Pair) bool {
+	at := slices.Index(metadata, model.Pair{Name: logline.DetectedLevel, Value: logline.Unknown.String()})
+	if !r.masksByLevel || at < 0 {
+		return false
+	}
+	level := logline.ApparentLevel(e.Line)
+	if level == logline.Unknown {
+		return false
+	}
+	metadata = slices.Clone(metadata)
+	metadata[at].Value = level.String()
+	return r.labelFilters.Keeps(e.Timestamp, e.Line, metadata)
 }
 
 // mask masks the line and the values of the metadata, and reports whether it has changed the entry.

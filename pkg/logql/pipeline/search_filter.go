@@ -29,6 +29,8 @@ type entryFilter struct {
 	// names accepts the metadata that counts. If anyValue is set, its value need not have the text.
 	names    func(name string) bool
 	anyValue bool
+	// readsCarriers is set if the metadata of isFromCarrier counts after all (search_rule.go).
+	readsCarriers bool
 	// clue is set for the words of a search. inAttributes is its probe for metadata.
 	clue         *clue
 	inAttributes skipindex.Probe
@@ -103,7 +105,7 @@ func (f *entryFilter) mayBeEscaped(b []byte) bool {
 
 func (f *entryFilter) inMetadata(cpu *cpupool.Slot, meta []model.Pair) bool {
 	for _, p := range meta {
-		if f.names(p.Name) && (f.anyValue || !isFromCarrier(p) && f.text.Keeps(cpu, raw(p.Value))) {
+		if f.names(p.Name) && (f.anyValue || (f.readsCarriers || !isFromCarrier(p)) && f.text.Keeps(cpu, raw(p.Value))) {
 			return true
 		}
 	}
