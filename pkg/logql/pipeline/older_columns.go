@@ -196,8 +196,9 @@ func withOlderLevels(b *skipindex.Block) *olderBlock {
 }
 
 // lineLevelsOf returns the name of the column from which the levels of a block's lines may be taken.
-func lineLevelsOf(b *skipindex.Block) string {
-	if older := withOlderLevels(b); older != nil && !older.raises(levelDoubts) {
+func (p *Pipeline) lineLevelsOf(b *skipindex.Block) string {
+	isExact := p.levels != nil && p.levels.Exact
+	if older := withOlderLevels(b); older != nil && !isExact && !older.raises(levelDoubts) {
 		return skipindex.OlderLineLevels
 	}
 	return skipindex.LineLevels

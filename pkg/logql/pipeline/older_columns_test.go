@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/format/skipindex/column"
+	"logstore/pkg/model"
 )
 
 // olderLine is a line with what release 0.16.0 has stored of it.
@@ -49,6 +50,28 @@ func TestOlderColumnsOfUsualLogsAreUsed(t *testing.T) {
 		assert.False(t, outlineOf(b.Block).stale, lines)
 		assert.False(t, b.raises(levelDoubts), lines)
 		assert.Zero(t, statusParts(b.Block), lines)
+	}
+}
+
+func TestExactLevelsTrustNoOlderColumn(t *testing.T) {
+	lines := batchOfLines(plainLine.text)
+	in := skipindex.Input{Buf: lines.Buf, Ts: lines.Ts, Start: lines.Start, End: lines.End}
+	in.Catalogue = Catalogue(nil, lines, 0, lines.Len(), 1<<20)
+	in.Metadata = func(_ int, dst []model.Pair) []model.Pair {
+		return append(dst, model.Pair{Name: skipindex.OlderLineLevels, Value: plainLine.level})
+	}
+	in.Catalogue.Fields = append(in.Catalogue.Fields, skipindex.Field{
+		FieldName: skipindex.OutlinesName("4"),
+		Lines:     1,
+		Values:    1,
+		Column:    column.AppendConstant(nil, plainLine.outline, 1),
+	})
+	b := skipindex.Build(in, skipindex.Options{BitsPerKey: 8, MaxBytes: 1 << 20})
+	b.MetaBytes = 0 // The column then stands for the levels of the lines.
+
+	for isExact, want := range map[bool]string{false: skipindex.OlderLineLevels, true: skipindex.LineLevels} {
+		p := Pipeline{levels: &Levels{Exact: isExact}}
+		assert.Equal(t, want, p.lineLevelsOf(&b))
 	}
 }
 
