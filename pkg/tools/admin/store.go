@@ -34,7 +34,10 @@ func (b *opened) store() (*fsck.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	overrides, err := limits.New(b.cfg.Limits.Limits)
+	overrides, err := b.cfg.Overrides() // Delete requests read levels by the fields of their tenant.
+	if err != nil {
+		overrides, err = limits.New(b.cfg.Limits.Limits) // This machine may lack the runtime file.
+	}
 	if err != nil {
 		return nil, err
 	}
