@@ -27,9 +27,9 @@ import (
 const (
 	// damageMark follows the segments in the note of a damaged log, and precedes the error.
 	damageMark = "damaged: "
-	// readerMark ends the note of a damaged log. A note without it is by a release that knew fewer types of records, so
-	// the log is read again.
-	readerMark = "\nreader 2"
+	// onceUnknown ends the note that earlier releases wrote on a sound log of Loki 2.7 or 2.8, which is read again. No
+	// other log is: that would gain nothing, and could bring back lines that were deleted since.
+	onceUnknown = "unknown record type 4"
 	// comparedStreams is the number of streams whose last line is looked up in their chunks.
 	comparedStreams = 32
 )
@@ -64,9 +64,9 @@ func (w *LokiWAL) Load(note string) bool {
 	w.list()
 	noted, _ := os.ReadFile(w.note) // Without a note, the log is checked.
 	listing, damage, isDamaged := strings.Cut(string(noted), damageMark)
-	damage, isFinal := strings.CutSuffix(damage, readerMark)
+	isFinal := !strings.HasSuffix(damage, onceUnknown)
 	isSame := nanoseconds.ReplaceAllString(listing, "") == nanoseconds.ReplaceAllString(w.listing, "")
-	if w.isNoted = w.Damage != nil || isSame && (isFinal || !isDamaged); w.isNoted && isDamaged {
+	if w.isNoted = w.Damage != nil || isSame && isFinal; w.isNoted && isDamaged {
 		w.Damage = cmp.Or(w.Damage, errors.New(damage))
 	}
 	return w.Newest != "" && (!w.isNoted || w.Damage != nil)
@@ -125,7 +125,7 @@ func (w *LokiWAL) Note() error {
 		if !errors.Is(w.Damage, lokiwal.ErrUnreadable) {
 			return nil
 		}
-		text += damageMark + w.Damage.Error() + readerMark
+		text += damageMark + w.Damage.Error()
 	}
 	return atomicfile.Replace(w.note, []byte(text), 0o644)
 }

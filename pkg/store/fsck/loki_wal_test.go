@@ -37,7 +37,7 @@ func TestNoteOnLokisWALOutlastsAnArchive(t *testing.T) {
 	require.NotNil(t, found(written.Add(time.Second)), "Loki has run again")
 }
 
-func TestLogThatAnEarlierReleaseFoundDamagedIsReadOnceMore(t *testing.T) {
+func TestOnlyALogWithOnceUnknownRecordsIsReadAgain(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "00000000"), []byte("records"), 0o600))
 	found := func() *LokiWAL { return unreadLog(dir) }
@@ -51,7 +51,7 @@ func TestLogThatAnEarlierReleaseFoundDamagedIsReadOnceMore(t *testing.T) {
 	require.NoError(t, log.Note())
 	note, err := os.ReadFile(filepath.Join(dir, flushedNote))
 	require.NoError(t, err)
-	require.Equal(t, log.listing+"damaged: damaged or unknown write-ahead log\nreader 2", string(note))
+	require.Equal(t, log.listing+"damaged: damaged or unknown write-ahead log", string(note))
 	require.True(t, found().IsNoted())
 	require.EqualError(t, found().Damage, lokiwal.ErrUnreadable.Error())
 }
