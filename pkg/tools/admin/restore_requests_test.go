@@ -21,6 +21,9 @@ func TestRestoreOfPendingRequest(t *testing.T) {
 		"cancelled later":       {[]string{"wait", "remove", "wait"}, false},
 		"processed":             {[]string{"process"}, true},
 		"processed and removed": {[]string{"process", "remove", "wait"}, true},
+		"lost with the lines":   {[]string{"lose"}, true},
+		"lost later":            {[]string{"wait", "lose"}, true},
+		"lost after its end":    {[]string{"remove", "lose"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -31,13 +34,20 @@ func TestRestoreOfPendingRequest(t *testing.T) {
 			processed, pending := live.Requests("fake")[0], live.Requests("fake")[1]
 			var missingFrom string
 			for _, step := range tc.history {
+				code := cli.ExitOK
 				switch step {
 				case "process":
 					require.NoError(t, live.MergeEvents(t.Context(), pending.Parts, func() error { return nil }))
 				case "remove":
 					require.NoError(t, live.Cancel(t.Context(), "fake", pending.ID, true))
+				case "lose":
+					if missingFrom == "" {
+						require.NoError(t, live.Cancel(t.Context(), "fake", pending.ID, true))
+					}
+					require.NoError(t, r.bucket("live").Delete(t.Context(), r.keys("live", "index/index_")[0]))
+					code = cli.ExitFindings
 				}
-				if later := r.backup(cli.ExitOK, source); step == "remove" {
+				if later := r.backup(code, source); missingFrom == "" && (step == "remove" || step == "lose") {
 					missingFrom = later.Name
 				}
 			}

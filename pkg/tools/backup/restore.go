@@ -70,7 +70,7 @@ func Restore(ctx context.Context, cfg RestoreConfig, deps RestoreDeps) (*Restore
 	if err := r.read(ctx, name); err != nil {
 		return nil, err
 	}
-	if err := r.reviewRequests(ctx, later); err != nil {
+	if err := r.reviewRequests(ctx, name, later); err != nil {
 		return nil, err
 	}
 	record := snapshot.Restore{Version: snapshot.Version, Snapshot: name, Newest: r.newest, Selection: r.Selection}

@@ -15,8 +15,8 @@ import (
 type RequestReview struct {
 	// Pending are not fully processed in the snapshot, and are restored.
 	Pending []ReviewedRequest `json:"pending_delete_requests"`
-	// Cancelled are pending in the snapshot, too, but are not restored: a later snapshot lacks them, and none before
-	// that one has them as processed.
+	// Cancelled are pending in the snapshot, too, but are not restored: a later snapshot lacks them and reports no
+	// new loss, and none before that one has them as processed.
 	Cancelled []ReviewedRequest `json:"cancelled_delete_requests"`
 	// Later are only in later snapshots.
 	Later []ReviewedRequest `json:"later_delete_requests"`
@@ -47,7 +47,7 @@ func reviewed(r *deletes.Request) ReviewedRequest {
 
 // reviewRequests compares the delete requests of the snapshot with those of the later snapshots. It takes the cancelled
 // ones out of the snapshot, because the restored store would carry them out as soon as it starts.
-func (r *restoreRun) reviewRequests(ctx context.Context, later []string) error {
+func (r *restoreRun) reviewRequests(ctx context.Context, restored string, later []string) error {
 	requests, err := deletes.RequestsIn(itemsOf(r.snap, fsck.DeletesKind))
 	if err != nil {
 		return err
@@ -86,8 +86,12 @@ func (r *restoreRun) reviewRequests(ctx context.Context, later []string) error {
 				}
 			}
 		}
+		// A store that has lost lines since the snapshot may have lost its requests with them, or has processed one.
+		hasLostSince := slices.ContainsFunc(snap.Lost, func(lost snapshot.LostDay) bool {
+			return lost.Snapshot == restored || slices.Contains(later, lost.Snapshot)
+		})
 		review.Pending = slices.DeleteFunc(review.Pending, func(request ReviewedRequest) bool {
-			isCancelled := request.MissingFrom == name && !wasProcessed[request.key()]
+			isCancelled := request.MissingFrom == name && !wasProcessed[request.key()] && !hasLostSince
 			if isCancelled {
 				review.Cancelled = append(review.Cancelled, request)
 			}
