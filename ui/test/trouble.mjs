@@ -54,6 +54,18 @@ test('"What changed?" begins at a new pattern shortly before the incident, but n
   assert.deepEqual([signOf(10, 89, 95), signOf(10), signOf(105), signOf()], [89, 100, 100, 100]);
 });
 
+test('an outage in a log of errors alone has a start, and ranks above a steady log of errors', () => {
+  const errorLog = (errorsAt) => serviceIn(sixHours, 'nginx', (i) => [errorsAt(i), errorsAt(i)]);
+  const outage = errorLog((i) => (i > 68 ? 300 : Number(i % 3 === 0)));
+  const steady = errorLog((i) => 15 + (i % 4));
+  const burstInThePast = errorLog((i) => (i === 10 ? 300 : 15));
+  assert.deepEqual(
+    [outage, steady, burstInThePast].map(({ failing }) => failing.fromStart || failing.from),
+    [69, true, true],
+  );
+  assert.ok(trouble(outage, sixHours) > trouble(steady, sixHours));
+});
+
 test('errors have ended after five good minutes, also within a step of two hours', () => {
   const goesOnAfter = (minutes) => {
     const steps = stepsOf({ from: 'now-7d', to: 'now' }, '', noon + minutes * minute);

@@ -32,10 +32,24 @@ export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);
 
 export const quantile = (all: number[], q: number) => Float64Array.from(all).sort()[Math.floor(q * all.length)];
 
-// lastFailure finds the latest run of errors, by a cumulative sum (CUSUM). Each step adds its errors beyond three times
-// the earlier share, less half an error. A sum that reaches ten before it falls to zero is a run, up to its peak. The
-// steps of a run do not count as earlier steps. range.known is set if the store has lines in the comparison range.
-export function lastFailure(errors: History, lines: History, range: { known: boolean; end: number; step: number }) {
+type Range = { known: boolean; end: number; step: number };
+
+// lastFailure finds the latest run of errors. In a log of errors alone their share cannot rise, so a service that has
+// failed all along has a new failure if the number of its errors has risen, and is still up.
+export function lastFailure(errors: History, lines: History, range: Range) {
+  const byShare = lastRiseInShare(errors, lines, range);
+  if (!byShare?.fromStart) return byShare;
+  // If each step has the same vast number of lines, the shares are the numbers.
+  const firstStep = lines.findIndex(Boolean);
+  const equalLines = lines.map((_, i) => (i < firstStep ? 0 : 1e12));
+  const byNumber = lastRiseInShare(errors, equalLines, range);
+  return byNumber?.to === lines.length ? byNumber : byShare;
+}
+
+// lastRiseInShare finds the latest run of errors, by a cumulative sum (CUSUM). Each step adds its errors beyond three
+// times the earlier share, less half an error. A sum that reaches ten before it falls to zero is a run, up to its peak.
+// The steps of a run do not count as earlier steps. range.known is set if the store has lines in the comparison range.
+function lastRiseInShare(errors: History, lines: History, range: Range) {
   // A third of the lines is never usual. If about so many fail throughout, a low ceiling keeps them in one run.
   const ceiling = sum(errors) >= 0.3 * sum(lines) ? 0.15 : 1 / 3;
   // Three errors are added, because a few lines without any say little about the share.
