@@ -3,8 +3,6 @@ package audit
 import (
 	"context"
 	"log/slog"
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -87,11 +85,6 @@ func choose(first bool, a, b string) string {
 		return a
 	}
 	return b
-}
-
-func seed() uint64 {
-	seed, _ := strconv.ParseUint(os.Getenv("LOGSTORE_SEED"), 10, 64)
-	return seed
 }
 
 func serviceStream(name string, more ...string) labels.Labels {
