@@ -166,7 +166,8 @@ func (q *Querier) timeWithSkipIndexes(ctx context.Context, ids []string, r Label
 		return fanout.EachTenant(ctx, ids, logql.Selection{Matchers: r.Matchers, Interval: r.Interval}, shorten)
 	})
 	if rest != r.Interval {
-		Warn(ctx, completeness.LinesMissing, "structured metadata before %s was not searched for values: "+
+		// The list has all that Loki would give, so its clients must not fail on a bucket that Loki has written.
+		Warn(ctx, completeness.Remark, "structured metadata before %s was not searched for values: "+
 			"on those days the name is a stream label, and the chunks have no skip indexes",
 			time.Unix(0, rest.Start).UTC().Format(time.RFC3339))
 	}

@@ -197,7 +197,7 @@ func TestValuesOfALabelFetchNoChunksOfLoki(t *testing.T) {
 			require.Equal(t, test.ofLabel, values)
 			require.Len(t, warnings, 1)
 			require.Contains(t, warnings[0], "before 1970-01-01T00:00:50Z was not searched")
-			require.True(t, completeness.MissesLines(warnings[0]), warnings[0])
+			require.False(t, completeness.MissesLines(warnings[0]), "logcli would get an error")
 
 			values, warnings = valuesOf(t, f.q, "pod", `{app="a"}`, 0, 200*second)
 			require.Equal(t, []string{"p"}, values)
