@@ -36,7 +36,9 @@ test('a drop rule is YAML', () => {
 test('a rule spares the lines of an excluded pattern', () => {
   const kind = { services: [], selection: { rule: '|> "<_>b"' } };
   // A test of the store checks that it writes these stages.
-  const examples = JSON.parse(readFileSync(new URL('../../pkg/analysis/patterns/testdata/exclusions.json', import.meta.url)));
+  const examples = JSON.parse(
+    readFileSync(new URL('../../pkg/analysis/patterns/testdata/exclusions.json', import.meta.url)),
+  );
   assert.ok(examples.length > 0);
   for (const { exclusion, filter } of examples) {
     assert.equal(matchOf(`{app="x"} ${exclusion} | pod="p"`, kind, [kind]), `{app="x"} ${filter} | pod="p" |> "<_>b"`);

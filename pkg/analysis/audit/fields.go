@@ -156,7 +156,8 @@ func (a *auditor) lacksAny(reaching *syntax.LogQuery, needs [][]need) bool {
 // checkNeed looks for a field in the lines that reach a stage. Since these may be rare, it also looks at what the
 // earlier stages would make of all lines of the streams.
 func (a *auditor) checkNeed(reaching *syntax.LogQuery, n need) (isMet bool, warning string) {
-	unfiltered := syntax.QueryOf(reaching.Matchers, slices.DeleteFunc(slices.Clone(reaching.Stages), syntax.IsFilter)...)
+	withoutFilters := slices.DeleteFunc(slices.Clone(reaching.Stages), syntax.IsFilter)
+	unfiltered := syntax.QueryOf(reaching.Matchers, withoutFilters...)
 	lastOfAll := a.lastLine(a.having(unfiltered, n))
 	if warning := a.checkStopped(unfiltered, n, lastOfAll); warning != "" {
 		return false, warning

@@ -286,7 +286,8 @@ func (a *auditor) explainStop(matchers []*labels.Matcher, last int64) string {
 	after.interval = model.Interval{Start: last + 1, End: a.interval.End}
 	for i, m := range matchers {
 		others := slices.Delete(slices.Clone(matchers), i, i+1)
-		if near := search.Closest(m.Value, slices.DeleteFunc(after.labelValues(others, m.Name), m.Matches)); near != "" {
+		unmatched := slices.DeleteFunc(after.labelValues(others, m.Name), m.Matches)
+		if near := search.Closest(m.Value, unmatched); near != "" {
 			return "Was it renamed to " + labels.MustNewMatcher(labels.MatchEqual, m.Name, near).String() + "?"
 		}
 		if cure := a.suggestName(others, m, last); cure != "" {

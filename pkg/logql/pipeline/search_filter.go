@@ -105,7 +105,8 @@ func (f *entryFilter) mayBeEscaped(b []byte) bool {
 
 func (f *entryFilter) inMetadata(cpu *cpupool.Slot, meta []model.Pair) bool {
 	for _, p := range meta {
-		if f.names(p.Name) && (f.anyValue || (f.readsCarriers || !isFromCarrier(p)) && f.text.Keeps(cpu, raw(p.Value))) {
+		isRead := f.readsCarriers || !isFromCarrier(p)
+		if f.names(p.Name) && (f.anyValue || isRead && f.text.Keeps(cpu, raw(p.Value))) {
 			return true
 		}
 	}
