@@ -58,10 +58,11 @@ test('an outage in a log of errors alone has a start, and ranks above a steady l
   const errorLog = (errorsAt) => serviceIn(sixHours, 'nginx', (i) => [errorsAt(i), errorsAt(i)]);
   const outage = errorLog((i) => (i > 68 ? 300 : Number(i % 3 === 0)));
   const steady = errorLog((i) => 15 + (i % 4));
+  const withCutFirstStep = errorLog((i) => (i === -sixHours.count ? 3 : 300));
   const burstInThePast = errorLog((i) => (i === 10 ? 300 : 15));
   assert.deepEqual(
-    [outage, steady, burstInThePast].map(({ failing }) => failing.fromStart || failing.from),
-    [69, true, true],
+    [outage, steady, withCutFirstStep, burstInThePast].map(({ failing }) => failing.fromStart || failing.from),
+    [69, true, true, true],
   );
   assert.ok(trouble(outage, sixHours) > trouble(steady, sixHours));
 });

@@ -39,10 +39,13 @@ type Range = { known: boolean; end: number; step: number };
 export function lastFailure(errors: History, lines: History, range: Range) {
   const byShare = lastRiseInShare(errors, lines, range);
   if (!byShare?.fromStart) return byShare;
-  // If each step has the same vast number of lines, the shares are the numbers.
-  const firstStep = lines.findIndex(Boolean);
-  const equalLines = lines.map((_, i) => (i < firstStep ? 0 : 1e12));
-  const byNumber = lastRiseInShare(errors, equalLines, range);
+  // If each step has the same vast number of lines, the shares are the numbers. The first step may be cut, so the first
+  // steps count as one, which shows what is usual.
+  const first = lines.findIndex(Boolean);
+  const lastUsual = first + stepsBeforeSilence - 1;
+  const pooled = (all: History) =>
+    all.map((n, i) => (i > lastUsual ? n : i === lastUsual ? sum(all.slice(first, i + 1)) : 0));
+  const byNumber = lastRiseInShare(pooled(errors), pooled(lines.map(() => 1e12)), range);
   return byNumber?.to === lines.length ? byNumber : byShare;
 }
 
