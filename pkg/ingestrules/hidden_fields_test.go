@@ -172,6 +172,25 @@ func TestWordOfACarrierIsUndecided(t *testing.T) {
 	}
 }
 
+func TestHostOfAPushedFileIsUndecided(t *testing.T) {
+	for selector, want := range map[string][2]bool{
+		`host="web-1"`:        {false, true},
+		`host!="web-1"`:       {false, true},
+		`host="web-2"`:        {false, false},
+		`host!="web-2"`:       {true, true},
+		`pushed_from="web-1"`: {true, true},
+	} {
+		var got [2]bool
+		for i, r := range []Rule{{Action: Drop}, {Action: Mask, Detect: []string{"email"}}} {
+			r.Name, r.Match = "hosts", `{app="a", `+selector+`}`
+			set, mistakes := Compile([]Rule{r})
+			require.Empty(t, mistakes)
+			got[i] = set.rules[0].selects("fake", labels.FromStrings("app", "a", "pushed_from", "web-1"))
+		}
+		assert.Equal(t, want, got, selector)
+	}
+}
+
 func TestMaskAppliesUnderTheApparentLevel(t *testing.T) {
 	for _, test := range []struct {
 		line, level string
@@ -179,7 +198,8 @@ func TestMaskAppliesUnderTheApparentLevel(t *testing.T) {
 	}{
 		{"01-09 20:47 shop.cart  DEBUG    sent to ", "unknown", true},
 		{"01-09 20:47 shop.cart  sent to ", "unknown", false},
-		{"sent the debug dump to ", "error", false},
+		{"shop.cart : DEBUG    sent to ", "info", true},
+		{"ERROR cannot send the debug dump to ", "error", false},
 	} {
 		level := []model.Pair{{Name: "detected_level", Value: test.level}}
 		e := wire.PushEntry{Line: []byte(test.line + secret), Metadata: level}

@@ -155,15 +155,15 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 	return completed, true
 }
 
-// matchesApparentLevel reports whether a mask matches a line of unknown level under the level that the line seems to
-// have. The word DEBUG in an unknown header is too weak a reason to drop a line, but enough to hide its secret.
+// matchesApparentLevel reports whether a mask matches a line under the level that the line itself seems to have. The
+// word DEBUG in an unknown header is too weak a reason to drop a line, but enough to hide its secret.
 func (r *boundRule) matchesApparentLevel(e *wire.PushEntry, metadata []model.Pair) bool {
-	at := slices.Index(metadata, model.Pair{Name: logline.DetectedLevel, Value: logline.Unknown.String()})
+	at := slices.IndexFunc(metadata, func(p model.Pair) bool { return p.Name == logline.DetectedLevel })
 	if !r.masksByLevel || at < 0 {
 		return false
 	}
 	level := logline.ApparentLevel(e.Line)
-	if level == logline.Unknown {
+	if level == logline.Unknown || level.String() == metadata[at].Value {
 		return false
 	}
 	metadata = slices.Clone(metadata)
