@@ -40,6 +40,9 @@ func readWith(t *testing.T, p *harness.Process, path string, at time.Time, heade
 		"end":     {fmt.Sprint(at.Add(30 * time.Minute).UnixNano())},
 	}
 	params.Set("incomplete", "ok") // Without it, an export is always strict.
+	if path == "/logstore/api/v1/export" {
+		params.Del("q") // There it must be a list of fields, and wins over query.
+	}
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, p.URL+path+"?"+params.Encode(), nil)
 	require.NoError(t, err)
 	maps.Copy(req.Header, header)
