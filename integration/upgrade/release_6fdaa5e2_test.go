@@ -41,7 +41,7 @@ func last6fdaa5e2(s *store) {
 // leave out the deleted lines. Without that choice the command would stop and ask.
 func TestReleasedSkippedLines(t *testing.T) {
 	t.Parallel()
-	for _, r := range []*release{&release6fdaa5e2, &releaseCfb82018, &releaseE8fa0d8d} {
+	for _, r := range []*release{&release6fdaa5e2, &releaseCfb82018, &releaseE8fa0d8d, &releaseDef376f6} {
 		t.Run(r.commit, func(t *testing.T) {
 			t.Parallel()
 			repeatMigration(t, r)

@@ -23,7 +23,7 @@ var update = flag.Bool("update", false, "record the answers and offers anew; see
 var releases = []*release{
 	&release285862c, &releaseF2c1d9f, &releaseD2aed71c, &releaseD5b5dc58, &releaseB7d4d3b8, &release9a8a8bb8,
 	&release3105c58e, &release040bda7a, &release5ba9b0f4, &release545bb4e0, &release9722fda6, &releaseE86cb79f,
-	&release6fdaa5e2, &release419f6c4b, &releaseCfb82018, &releaseE8fa0d8d,
+	&release6fdaa5e2, &release419f6c4b, &releaseCfb82018, &releaseE8fa0d8d, &releaseDef376f6,
 }
 
 // lastRelease is the one whose commands, keys, routes, metrics and behaviour are recorded.

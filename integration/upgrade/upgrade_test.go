@@ -67,7 +67,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	time.Sleep(5 * time.Second)
 	refresh("before")
-	rules.copyFrom(pageE8fa0d8d)
+	rules.copyFrom(pageDef376f6)
 	secret := func(p *harness.Process) string {
 		_, body, err := p.Get("/loki/api/v1/query_range?query=" + url.QueryEscape(`{job=~"secret.*"}`))
 		require.NoError(t, err)
