@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   maxUnavailable: 1
   selector:
@@ -26,9 +26,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 
 ---
 # Source: logstore/templates/config.yaml
@@ -39,9 +39,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   loki.yaml: |
     auth_enabled: true
@@ -130,9 +130,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -147,9 +147,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   type: ClusterIP
   selector:
@@ -168,9 +168,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -191,9 +191,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -227,7 +227,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.16.0"
+          image: "logstore:0.17.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -329,9 +329,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   selector:
     matchLabels:

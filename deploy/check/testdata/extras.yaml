@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   maxUnavailable: 1
   selector:
@@ -26,9 +26,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 
 ---
 # Source: logstore/templates/config.yaml
@@ -39,9 +39,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -108,9 +108,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   S3_ENDPOINT: "https://s3.example.com"
   S3_BUCKET: "company-logs"
@@ -135,9 +135,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   type: ClusterIP
   selector:
@@ -156,9 +156,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -179,9 +179,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -215,7 +215,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.16.0"
+          image: "logstore:0.17.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -322,9 +322,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
   annotations:
     alb.ingress.kubernetes.io/healthcheck-path: /ready
     alb.ingress.kubernetes.io/target-type: ip

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   podSelector:
     matchExpressions:
@@ -45,9 +45,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   maxUnavailable: 1
   selector:
@@ -64,9 +64,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 
 ---
 # Source: logstore/templates/config.yaml
@@ -77,9 +77,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -140,9 +140,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -157,9 +157,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   nginx.conf: |
     worker_processes auto;
@@ -222,9 +222,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
     app.kubernetes.io/component: gateway
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
@@ -239,9 +239,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   selector:
     app.kubernetes.io/name: logstore-read
@@ -258,9 +258,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   type: ClusterIP
   selector:
@@ -279,9 +279,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -302,9 +302,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   replicas: 2
   selector:
@@ -351,9 +351,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   selector:
     matchLabels:
@@ -379,7 +379,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.16.0"
+          image: "logstore:0.17.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -464,9 +464,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: logs-logstore-read}
   minReplicas: 2
@@ -486,9 +486,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -522,7 +522,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.16.0"
+          image: "logstore:0.17.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -612,9 +612,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   selector:
     matchLabels:

@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -70,9 +70,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -87,9 +87,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   type: ClusterIP
   selector:
@@ -108,9 +108,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -131,9 +131,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   replicas: 1
   serviceName: logs-logstore-gossip
@@ -167,7 +167,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.16.0"
+          image: "logstore:0.17.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml

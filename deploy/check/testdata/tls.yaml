@@ -7,9 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   maxUnavailable: 1
   selector:
@@ -26,9 +26,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 
 ---
 # Source: logstore/templates/config.yaml
@@ -39,9 +39,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -122,9 +122,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
@@ -139,9 +139,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 data:
   nginx.conf: |
     worker_processes auto;
@@ -198,9 +198,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
     app.kubernetes.io/component: gateway
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
@@ -215,9 +215,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   type: ClusterIP
   selector:
@@ -236,9 +236,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -259,9 +259,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   replicas: 2
   selector:
@@ -312,9 +312,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.16.0
+    helm.sh/chart: logstore-0.17.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -348,7 +348,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.16.0"
+          image: "logstore:0.17.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
