@@ -117,6 +117,7 @@ schema_config:
       object_store: filesystem
       schema: `+schema+`
       index: {prefix: index_, period: 24h}
+compactor: {retention_enabled: true, delete_request_store: filesystem}
 logstore: {syslog: {listen_tcp: "127.0.0.1:0"}}
 `)
 	st := &carried{

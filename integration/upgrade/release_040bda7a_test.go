@@ -72,10 +72,16 @@ func (s *store) movedState(when string) {
 }
 
 func state040bda7a(s *store) {
+	// The levels and statuses of older skip indexes are not trusted, so these two may read lines.
 	for _, q := range [][2]string{
 		{"levels", `sum by (detected_level) (count_over_time({app="web"} [9d]))`},
+		{"statuses", `sum(count_over_time({app="web"} | __search__=~"? status:5xx" [9d]))`},
+	} {
+		s.ask(q[0]+" of all lines", beta, `.data.result | map([.metric, .value[1]]) | sort`,
+			"/loki/api/v1/query", "time", seconds(s.release.end), "query", q[1])
+	}
+	for _, q := range [][2]string{
 		{"columns", `sum by (status) (count_over_time({app="web"} | json [9d]))`},
-		{"outlines", `sum(count_over_time({app="web"} | __search__=~"? status:5xx" [9d]))`},
 		{"vocabularies", `sum(count_over_time({app="web"} |= "refused" [9d]))`},
 	} {
 		s.ask(q[0]+" answer without reading lines", beta,

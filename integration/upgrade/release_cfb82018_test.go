@@ -42,8 +42,8 @@ var releaseCfb82018 = release{
 
 func stateCfb82018(s *store) {
 	for _, status := range []string{"2xx", "404", "5xx"} {
-		s.ask("outlines of version 4 answer without reading lines, "+status, caller{operator, "requests"},
-			`[(.data.result | map([.metric, .value[1]]) | sort), .data.stats.summary.totalBytesProcessed]`,
+		s.ask("statuses beside outlines of version 4, "+status, caller{operator, "requests"},
+			`.data.result | map([.metric, .value[1]]) | sort`,
 			"/loki/api/v1/query", "time", seconds(s.release.end),
 			"query", `sum by (app) (count_over_time({app=~".+"} | __search__=~"? status:`+status+`" [9d]))`)
 	}

@@ -25,7 +25,6 @@ func (s *Store) Levels(tenant string, q *syntax.LogQuery) pipeline.Levels {
 	}
 	return pipeline.Levels{
 		Asked:     true,
-		Exact:     true, // The compactor reads the lines, and must erase none that was not counted and hidden.
 		BeforeV13: s.cfg.BeforeV13,
 		Tenants:   map[string]pipeline.TenantLevels{tenant: {Detector: pipeline.LevelDetector(s.limits.For(tenant))}},
 	}

@@ -87,10 +87,11 @@ func TestMasksNeedOneReadingAndDropsAll(t *testing.T) {
 		names = names[:1+r.IntN(3)]
 
 		stream, fields, values := map[string]string{}, map[string]string{"user": secret}, map[string][]string{}
+		wrapper := map[string]string{}
 		var e wire.PushEntry
 		logfmt := "user=" + secret
 		for _, name := range names {
-			for place := range 3 {
+			for place := range 4 {
 				// Each stream has service_name.
 				if r.IntN(2) == 0 && (place > 0 || name != "service_name") {
 					continue
@@ -102,6 +103,8 @@ func TestMasksNeedOneReadingAndDropsAll(t *testing.T) {
 					stream[name] = value
 				case 1:
 					e.Metadata = append(e.Metadata, model.Pair{Name: name, Value: value})
+				case 2:
+					wrapper[name] = value
 				default:
 					fields[name] = value
 					logfmt += " " + name + "=" + value
@@ -111,6 +114,11 @@ func TestMasksNeedOneReadingAndDropsAll(t *testing.T) {
 		object, err := json.Marshal(fields)
 		require.NoError(t, err)
 		e.Line = [][]byte{object, []byte(logfmt), []byte("signed in: " + logfmt)}[r.IntN(3)]
+		if len(wrapper) > 0 {
+			wrapper["log"] = string(e.Line)
+			e.Line, err = json.Marshal(wrapper)
+			require.NoError(t, err)
+		}
 
 		search := drawSearch(r, names)
 		verdicts := verdictsOf(search, names, values, map[string]string{})

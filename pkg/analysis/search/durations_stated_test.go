@@ -146,7 +146,7 @@ func TestEachGuessIsNamed(t *testing.T) {
 		"service:gunicorn": "gunicorn (request_time=24000 as seconds)",
 		"service:gateway":  "gateway (data_clientResponseTime=0 beside data_timeTaken=2.4)",
 
-		`service:docker | json | line_format "{{.log}}" | json`:   "docker (duration=2.5 as milliseconds)",
+		`service:docker | json | line_format "{{.log}}" | json`:   "docker (duration=2.5 as seconds)",
 		`service:caddy | json | line_format "x" | keep duration`:  "caddy (duration=2.5 as seconds)",
 		`service:caddy | label_format duration_unit="minutes"`:    "caddy (duration_unit=minutes)",
 		`service:caddy | label_format duration_unit="s"`:          "",

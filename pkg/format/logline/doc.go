@@ -5,7 +5,9 @@
 //	where does the message begin?  Parse
 //	which fields has the line?     Reader.Fields, Reader.Lookup, Assigned
 //	which of them can be clicked?  Reader.Offers
+//	does it wrap another line?     Reader.Wrapped, WrappedLines
 //	which level has the entry?     Detector, whose order is in evidence.go; LevelOfName, Level.Class
+//	do its labels hide an error?   IsHiddenError, LevelOfEntry
 //	does it report a crash?        IsCrash, ReportLineOf
 //	is it a part of a trace?       IsFrame, IsCause
 //	which request has the line?    Reader.Request, RequestFields

@@ -35,8 +35,6 @@ type Levels struct {
 	BeforeV13 model.Intervals
 	// Tenants has the settings of the tenants of the query, by their IDs.
 	Tenants map[string]TenantLevels
-	// Exact distrusts all levels that earlier releases have stored in skip indexes (older_columns.go).
-	Exact bool
 }
 
 // TenantLevels has the settings of a tenant that concern levels.

@@ -245,6 +245,8 @@ type fieldValue struct {
 	// object is set for a JSON object, and inText for a value in a line of plain text.
 	object bool
 	inText bool
+	// wraps is set for the message of a wrapper if it follows the wrapped line's value of the same name.
+	wraps bool
 }
 
 // accepts reports whether a value passes one of the tests.

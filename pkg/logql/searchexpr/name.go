@@ -64,6 +64,9 @@ func NameOf(typed string) Name {
 // IsDuration reports whether the name stands for the duration of an entry, in whatever field that is.
 func (n *Name) IsDuration() bool { return n.Label == logline.Duration.String() }
 
+// IsOfHidden reports whether the name reaches a hidden field, as host_extracted does.
+func (n *Name) IsOfHidden() bool { return strings.HasSuffix(n.Label, logline.HiddenSuffix) }
+
 // IsHiddenIn reports whether a stream has a value of its own under the key, which hides metadata of that name.
 func (n *Name) IsHiddenIn(stream labels.Labels) bool { return n.Key == "service" || stream.Has(n.Key) }
 

@@ -70,9 +70,10 @@ func (e *Entry) Header(shown logline.Level) Header {
 
 // BeforeFields returns the time that kubectl or a container runtime wrote before a line in JSON or logfmt, or "".
 func (e *Entry) BeforeFields() string {
-	rest := withoutTime(e.line)
-	if len(rest) == len(e.line) || logline.FormatOf(bytesOf(rest)) == logline.Text {
+	line := e.ProgramLine()
+	rest := withoutTime(line)
+	if len(rest) == len(line) || logline.FormatOf(bytesOf(rest)) == logline.Text {
 		return ""
 	}
-	return e.line[:len(e.line)-len(rest)]
+	return line[:len(line)-len(rest)]
 }

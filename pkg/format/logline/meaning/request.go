@@ -52,7 +52,7 @@ func (e *Entry) findRequest() *Request {
 			taken = append(taken, f)
 		}
 	}
-	eachField(e.line, func(f *logline.Field) bool {
+	e.eachField(func(f *logline.Field) bool {
 		if !f.InArray && !f.Aside {
 			add(Field{Name: known(f.Name).name, Value: string(f.Value)})
 		}
@@ -67,7 +67,10 @@ func (e *Entry) findRequest() *Request {
 	reader := readers.Get().(*logline.Reader)
 	defer readers.Put(reader)
 	r := &Request{}
-	ofLine, inLine := reader.Request(bytesOf(e.line), logline.Path)
+	ofLine, inLine := reader.Request(bytesOf(e.ProgramLine()), logline.Path)
+	if !inLine && e.wrapped != nil {
+		ofLine, inLine = reader.Request(bytesOf(e.line), logline.Path)
+	}
 	ofFields := ranking.Partial()
 	// One part alone could be anything, such as the path of a file.
 	hasTwoParts := ofFields.Method != nil && (ofFields.Path != nil || ofFields.Status != 0)

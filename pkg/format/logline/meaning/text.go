@@ -88,7 +88,8 @@ func (e *Entry) Title() string {
 
 	request := e.Request()
 	target := strings.Join(nonEmpty(request.Status, request.Method, request.Path), " ")
-	onlyFields := e.Message.Name == "" && logline.FormatOf(bytesOf(e.line)) == logline.JSON
+	isWhole := e.Message.Name == "" || strings.TrimRight(e.Message.Value, "\r\n") == e.ProgramLine()
+	onlyFields := isWhole && logline.FormatOf(bytesOf(e.ProgramLine())) == logline.JSON
 	switch {
 	case request.InText && strings.Contains(message, ` HTTP/`) && e.Exception.Head() == "":
 		message, target = target, ""

@@ -35,7 +35,7 @@ func convertField(st *syntax.Extract, values []found) (text string) {
 	q, isNumber := searchexpr.ParseQuantity(values[0].text)
 	switch st.Convert {
 	case syntax.ToValues:
-		for _, v := range values {
+		for _, v := range slices.DeleteFunc(values, func(v found) bool { return v.wraps }) {
 			text += fmt.Sprintf(" %q", v.text)
 		}
 		return text

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -136,6 +137,12 @@ func (r Random) Entries(n int, begin int64, span time.Duration) []Entry {
 		}
 		if r.searches && i%11 == 1 && r.isTimed() {
 			r.addDuration(&out[i], plain)
+		}
+		// Some sets have one wrapper for each stream, and some have a few wrappers among other lines.
+		if number, _ := strconv.Atoi(out[i].Stream.Get("i")); r.searches && len(streams) == 6 {
+			out[i].Line = wrap(out[i].Line, number)
+		} else if r.searches && len(streams) == 3 && i%7 == 0 {
+			out[i].Line = wrap(out[i].Line, i)
 		}
 		if r.searches && i%3 == 0 {
 			out[i].Metadata = asArrays(out[i].Metadata)

@@ -56,9 +56,11 @@ func (l *Line) hasWord(word searchexpr.Word, isID bool) bool {
 // found is a value that an entry has under a name.
 type found struct {
 	text string
-	// object is set for a JSON object, and inText for a value in a line of plain text.
+	// object is set for a JSON object, and inText for a value in a line of plain text or in a wrapped line.
 	object bool
 	inText bool
+	// wraps is set for a wrapper's message if the wrapped line has a value of the same name.
+	wraps bool
 }
 
 func (l *Line) hasTerm(t *searchexpr.Term) bool {
@@ -72,7 +74,7 @@ func (l *Line) hasTerm(t *searchexpr.Term) bool {
 	case searchexpr.Service:
 		values = append(values, nonEmpty(searchexpr.ServiceOf(l.entry.Stream))...)
 	case searchexpr.Level:
-		// The level of a line of text is known without its pairs, which may be a part of its message.
+		// The level of a line of text or of a wrapped line is known without its fields.
 		values = append(slices.DeleteFunc(values, func(v found) bool { return v.inText }), l.levels()...)
 	case searchexpr.Severity:
 		if len(values) == 0 {
@@ -112,6 +114,9 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 		return values
 	}
 
+	if logline.PartNamed(name.Key) == logline.NoPart {
+		return l.valuesInLayers(name)
+	}
 	inText := logline.FormatOf([]byte(l.Text)) == logline.Text
 	new(logline.Reader).Lookup([]byte(l.Text), name.Key, func(f *logline.Field) bool {
 		request, _ := l.requestInMetadata(logline.Duration).Request()
@@ -121,8 +126,8 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 		}
 		return true
 	})
-	if part := logline.PartNamed(name.Key); len(values) == 0 && part != logline.NoPart {
-		return nonEmpty(string(l.requestInMetadata(part).AppendValue(nil)))
+	if len(values) == 0 {
+		return nonEmpty(string(l.requestInMetadata(logline.PartNamed(name.Key)).AppendValue(nil)))
 	}
 	return values
 }
