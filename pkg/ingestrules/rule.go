@@ -72,8 +72,8 @@ type rule struct {
 	filters  *pipeline.Pipeline
 	// terms are those of the rule's searches.
 	terms []*searchexpr.Term
-	// masksByLevel is set for a mask whose match may read the level.
-	masksByLevel bool
+	// readsLevel is set if the match may read the level.
+	readsLevel bool
 	// seed makes the samples of different rules independent.
 	seed uint64
 	// masker is only for Mask, and labels, which are sorted by name, only for Label.
@@ -166,7 +166,7 @@ func (r *rule) compileMatch() error {
 		stages = append(stages, &syntax.LabelFilterStage{Filter: noError})
 	}
 	r.matchers, r.terms = query.Matchers, syntax.SearchedTerms(stages)
-	r.masksByLevel = r.Action == Mask && pipeline.NamesLevel(query)
+	r.readsLevel = pipeline.NamesLevel(query)
 	r.filters, err = pipeline.Build(stages)
 	return err
 }

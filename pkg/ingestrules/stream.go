@@ -6,7 +6,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
@@ -120,10 +119,7 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 			if completed == nil {
 				completed = s.completer.Complete(e)
 			}
-			if r.labelFilters == nil {
-				r.labelFilters = r.filters.ForStream(s.labels)
-			}
-			if !r.labelFilters.Keeps(e.Timestamp, e.Line, completed) && !r.matchesApparentLevel(e, completed) {
+			if !r.matches(s.labels, e, completed) {
 				continue
 			}
 		}
@@ -153,22 +149,6 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 		s.masked = true
 	}
 	return completed, true
-}
-
-// matchesApparentLevel reports whether a mask matches a line under the level that the line itself seems to have. The
-// word DEBUG in an unknown header is too weak a reason to drop a line, but enough to hide its secret.
-func (r *boundRule) matchesApparentLevel(e *wire.PushEntry, metadata []model.Pair) bool {
-	at := slices.IndexFunc(metadata, func(p model.Pair) bool { return p.Name == logline.DetectedLevel })
-	if !r.masksByLevel || at < 0 {
-		return false
-	}
-	level := logline.ApparentLevel(e.Line)
-	if level == logline.Unknown || level.String() == metadata[at].Value {
-		return false
-	}
-	metadata = slices.Clone(metadata)
-	metadata[at].Value = level.String()
-	return r.labelFilters.Keeps(e.Timestamp, e.Line, metadata)
 }
 
 // mask masks the line and the values of the metadata, and reports whether it has changed the entry.
