@@ -105,8 +105,8 @@ type paths struct {
 	left int
 }
 
-// pathsOf returns the paths of a line, nil if it is no JSON object.
-func pathsOf(line string) map[string][]string {
+// PathsOf returns the paths of a line, nil if it is no JSON object.
+func PathsOf(line string) map[string][]string {
 	var object map[string]any
 	if json.NewDecoder(strings.NewReader(line)).Decode(&object) != nil || object == nil {
 		return nil
@@ -150,7 +150,7 @@ func (f *fieldSet) stream(ctx context.Context, s *engine.LogStream) error {
 		name, isObject := "json", false
 		if strings.HasPrefix(strings.TrimSpace(e.Line), "{") {
 			found, isObject = parse(asJSON, e.Line)
-			paths = pathsOf(e.Line)
+			paths = PathsOf(e.Line)
 		}
 		if !isObject && paths == nil {
 			name = "logfmt"

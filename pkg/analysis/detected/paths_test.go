@@ -8,10 +8,10 @@ import (
 )
 
 func TestPathsOfNestedLine(t *testing.T) {
-	require.Equal(t, map[string][]string{"a": {"a"}, "b_c": {"b", "c"}}, pathsOf(`{"a":1,"b":{"c":2}}`))
-	require.Nil(t, pathsOf(`a=b`))
+	require.Equal(t, map[string][]string{"a": {"a"}, "b_c": {"b", "c"}}, PathsOf(`{"a":1,"b":{"c":2}}`))
+	require.Nil(t, PathsOf(`a=b`))
 	keys := 0
-	for _, path := range pathsOf(strings.Repeat(`{"a":1,"b":`, 5000) + "1" + strings.Repeat("}", 5000)) {
+	for _, path := range PathsOf(strings.Repeat(`{"a":1,"b":`, 5000) + "1" + strings.Repeat("}", 5000)) {
 		keys += len(path)
 	}
 	require.NotZero(t, keys)

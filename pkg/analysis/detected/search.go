@@ -41,7 +41,7 @@ func (f *fieldSet) streamAsSearch(ctx context.Context, s *engine.LogStream) (err
 		var paths map[string][]string
 		if logline.FormatOf(line) == logline.JSON {
 			parser = "json"
-			paths = pathsOf(e.Line)
+			paths = PathsOf(e.Line)
 		}
 		for _, offer := range reader.Offers(line, maxLineFields) {
 			name := offer.Name

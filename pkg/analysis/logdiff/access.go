@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/analysis/patterns/miner"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -29,11 +30,14 @@ func (k fieldKey) part() logline.Part {
 // extraction returns the stage that makes a label of the field, without its bar.
 func (k fieldKey) extraction() string {
 	stage := syntax.Extract{Label: k.name, Name: k.name}
-	if k.stage == requestStage {
+	switch {
+	case k.stage == requestStage:
 		stage.Name = k.part().String()
 		stage.Request = true
-	} else if k.stage != fieldStage {
+	case k.stage != fieldStage:
 		return k.stage
+	case searchexpr.NameOf(k.name).Kind != searchexpr.Field:
+		stage.Name += logline.HiddenSuffix // Names such as level mean more than their field.
 	}
 	return strings.TrimPrefix(stage.String(), "| ")
 }

@@ -21,6 +21,8 @@ type entry struct {
 	*engine.LogEntry
 	labels labels.Labels
 	level  string
+	// isHiddenError is set if the level is error although the stored level is not.
+	isHiddenError bool
 	// parser is the stage that extracts fields.
 	parser string
 	fields []labels.Label
@@ -33,7 +35,9 @@ type entry struct {
 
 // parse extracts the fields of a line in JSON, and the pairs of key and value of any other line.
 func (t *table) parse(set labels.Labels, e *engine.LogEntry) entry {
-	out := entry{LogEntry: e, labels: set, level: cmp.Or(e.Metadata.Get(levelLabel), set.Get(levelLabel))}
+	stored := cmp.Or(e.Metadata.Get(levelLabel), set.Get(levelLabel))
+	out := entry{LogEntry: e, labels: set, level: logline.LevelOfEntry(set, stored, e.Line)}
+	out.isHiddenError = out.level != stored
 	out.meaning = meaning.Read(e.Line, e.Metadata)
 	out.failure = out.meaning.Failure()
 	if t.req.Patterns {
@@ -97,7 +101,9 @@ func (t *table) addFields(s *service, e *entry, p *pattern, message string) {
 	e.Metadata.Range(func(l labels.Label) { t.note(s, fieldKey{name: l.Name}, l.Value) })
 	for _, l := range e.fields {
 		repeated := e.labels.Get(l.Name) == l.Value || e.Metadata.Get(l.Name) == l.Value
-		if !repeated && !slices.Contains(s.messages.Config.MessageKeys, l.Name) && !isTime(l.Name, l.Value) {
+		isMessage := slices.Contains(s.messages.Config.MessageKeys, l.Name) ||
+			e.meaning.ProgramLine() != e.Line && logline.WrappingOf([]byte(l.Name)) != logline.NeverWraps
+		if !repeated && !isMessage && !isTime(l.Name, l.Value) {
 			t.note(s, e.key(l.Name, e.parser), l.Value)
 		}
 	}
@@ -125,7 +131,8 @@ const headerStage = "header"
 
 // addHeader records the fields of the last line's header. Its call site tells apart statements with the same text.
 func (t *table) addHeader(s *service, e *entry) {
-	h := logline.Parse([]byte(e.Line[:min(len(e.Line), maxText)]))
+	line := e.meaning.ProgramLine()
+	h := logline.Parse([]byte(line[:min(len(line), maxText)]))
 	note := func(name string, value []byte) {
 		if len(value) > 0 && utf8.Valid(value) {
 			t.note(s, fieldKey{name, headerStage}, string(value))

@@ -37,7 +37,14 @@ func withStage(query, stage string) string {
 // patternQuery returns the query that finds the lines of a pattern. It ends with the line filter.
 func (t *table) patternQuery(s *service, p *pattern) string {
 	query := t.selected(s)
-	if s.hasOtherLevel(p) {
+	switch {
+	case !s.hasOtherLevel(p):
+	case s.hidesErrors && p.level == logline.Error.String():
+		query += ` | __search__=~"? level:error"`
+	case s.hidesErrors && !isWrong(p.level):
+		query += ` | __search__=~"? -level>=error"`
+		fallthrough
+	default:
 		query += fmt.Sprintf(" | %s=%q", levelLabel, p.level)
 	}
 	if p.hasFailure() && (p.event != nil || s.hasOtherCause(p)) {

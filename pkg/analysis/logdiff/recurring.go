@@ -32,14 +32,14 @@ const (
 // findRecurring marks the rare new patterns that also occurred in the hours before both time ranges, or in the lines of
 // the other time range that the sample missed. A line that comes now and then is no change.
 func (t *table) findRecurring(sampled bool) {
-	var wrong bool
+	var wrong, hidden bool
 	var filters, queries []string
 	for _, s := range t.order {
 		for _, p := range s.patterns {
 			switch {
 			case len(p.lines) >= 2*minLines || t.tally(p.lines).other > 0:
 			case isWrong(p.level):
-				wrong = true
+				wrong, hidden = true, hidden || s.hidesErrors
 			case p.event != nil && len(queries) < maxSearched:
 				queries = append(queries, t.selected(s)+p.event.stages())
 			case p.event == nil && len(filters) < maxSearched:
@@ -51,6 +51,9 @@ func (t *table) findRecurring(sampled bool) {
 	}
 	if wrong {
 		queries = append(queries, fmt.Sprintf("%s | %s=~%q", t.req.Query, levelLabel, wrongLevels))
+	}
+	if hidden {
+		queries = append(queries, sampler.HiddenErrors(t.req.Expr).String())
 	}
 	if len(filters) > 0 {
 		queries = append(queries, t.req.Query+" |> "+strings.Join(filters, " or "))

@@ -74,6 +74,8 @@ type service struct {
 	label string
 	lines []int32
 	total tally
+	// hidesErrors is set if the stored level of one of its errors is info.
+	hidesErrors bool
 
 	fields map[fieldKey]*field
 	order  []*field
@@ -149,6 +151,7 @@ func (t *table) add(stream labels.Labels, read *engine.LogEntry, now bool, weigh
 	}
 
 	e := t.parse(stream, read)
+	s.hidesErrors = s.hidesErrors || e.isHiddenError
 	index := int32(len(t.lines))
 	t.lines = append(t.lines, line{
 		at:     e.Timestamp,

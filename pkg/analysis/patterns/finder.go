@@ -114,6 +114,8 @@ type mining struct {
 	labelNames map[string]bool
 	// movedService is set if the service of a line is not the label of its stream.
 	movedService bool
+	// hiding has the services with errors whose stored level is info.
+	hiding []string
 }
 
 // describe adds to the patterns what the request asks for beside their counts.
@@ -125,7 +127,7 @@ func (m *mining) describe(ctx context.Context, req Request, found []Pattern) err
 		}
 	}
 	if req.Select {
-		return selectAll(ctx, found, !m.movedService)
+		return selectAll(ctx, found, !m.movedService, m.hiding)
 	}
 	return ctx.Err()
 }
@@ -133,6 +135,9 @@ func (m *mining) describe(ctx context.Context, req Request, found []Pattern) err
 // observeLabels notes what selections and wildcards must know about the labels of a line.
 func (m *mining) observeLabels(l *sample.Line) {
 	m.movedService = m.movedService || l.Service != l.Stream.Get(serviceName)
+	if l.IsHiddenError && !slices.Contains(m.hiding, l.Service) {
+		m.hiding = append(m.hiding, strings.Clone(l.Service))
+	}
 	if m.labelNames == nil || len(m.labelNames) >= maxLabelNames {
 		return
 	}

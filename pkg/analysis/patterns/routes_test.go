@@ -80,7 +80,7 @@ func TestNoRuleMatchesAnExampleOfAnotherPattern(t *testing.T) {
 		{Text: "<_> got <_>", examples: []string{"ann got mail", "bob got what eve sent today"}},
 		{Text: "<_> left", examples: []string{"ann left"}},
 	}
-	require.NoError(t, selectAll(t.Context(), all, false))
+	require.NoError(t, selectAll(t.Context(), all, false, nil))
 	require.Empty(t, all[0].Selection.Rule)
 	require.Empty(t, all[1].Selection.Rule)
 	require.Equal(t, `|> "<_> left"`, all[2].Selection.Rule)

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/analysis/patterns/miner"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -64,8 +65,8 @@ func (p *Pattern) Query(of *syntax.LogQuery) (*syntax.LogQuery, error) {
 	return &syntax.LogQuery{Matchers: of.Matchers, Stages: slices.Concat(of.Stages, stages)}, nil
 }
 
-// selectAll sets the selection of each pattern.
-func selectAll(ctx context.Context, all []Pattern, inStreams bool) error {
+// selectAll sets the selection of each pattern. hiding has the services with errors whose stored level is info.
+func selectAll(ctx context.Context, all []Pattern, inStreams bool, hiding []string) error {
 	o, err := findOverlaps(ctx, all)
 	if err != nil {
 		return err
@@ -82,7 +83,7 @@ func selectAll(ctx context.Context, all []Pattern, inStreams bool) error {
 		if p.Filter != "" {
 			others = events[p.Filter]
 		}
-		s := selector{all: all, overlaps: o, index: i, others: others}
+		s := selector{all: all, overlaps: o, index: i, others: others, hiding: hiding}
 		if inStreams && len(p.Services) == 1 && !sameServices {
 			s.service = p.Services[0]
 		}
@@ -103,6 +104,14 @@ type selector struct {
 	// others are the patterns of which the filter of this pattern finds lines.
 	others  []int
 	service string
+	hiding  []string
+}
+
+// storesLevel reports whether a filter on the stored level finds all lines of a pattern.
+func (s *selector) storesLevel(p *Pattern) bool {
+	return p.Level != logline.Error.String() || !slices.ContainsFunc(s.hiding, func(service string) bool {
+		return len(p.Services) == 0 || slices.Contains(p.Services, service)
+	})
 }
 
 func (s *selector) selection() Selection {
@@ -120,7 +129,7 @@ func (s *selector) selection() Selection {
 		otherService = otherService || len(p.Services) > 0 && shared < len(other.Services)
 		switch {
 		case shared == 0 && len(p.Services) > 0:
-		case other.Level != p.Level:
+		case other.Level != p.Level && s.storesLevel(p) && s.storesLevel(other):
 			otherLevel = true
 		case p.Filter == "":
 			rivals = append(rivals, i)
@@ -192,13 +201,13 @@ func (s *selector) lineFilters(excluded []int) string {
 func (s *selector) rule(rivals, excluded []int, service, level *labels.Matcher) string {
 	p := &s.all[s.index]
 	// A store that discovers no levels still reports unknown ones, which no rule would match.
-	namesLevel := level != nil || p.Level != "" && p.Level != "unknown"
+	namesLevel := level != nil || p.Level != "" && p.Level != "unknown" && s.storesLevel(p)
 	spared := slices.Clone(excluded)
 	for _, i := range s.others {
 		other := &s.all[i]
 		switch {
 		case !s.covers(s.index, i):
-		case other.Level != p.Level:
+		case other.Level != p.Level && s.storesLevel(p):
 			namesLevel = true
 		case len(p.Services) == 1 && !slices.Contains(other.Services, p.Services[0]):
 		case !s.covers(i, s.index) && !slices.Contains(excluded, i):

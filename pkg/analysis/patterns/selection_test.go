@@ -109,9 +109,28 @@ func TestSelectionsHaveTheLinesOfTheirPatterns(t *testing.T) {
 	require.Contains(t, found["info GET /a/<_>"].Selection.Rule, `!> "<_>GET /a/c <_>"`)
 }
 
+func TestErrorOfTheJournalHasItsOwnPattern(t *testing.T) {
+	s := newShop()
+	journal := labels.FromStrings(serviceName, "shop", "unit", "shop.service", "level", "info")
+	for i, line := range []string{"INFO order 1 paid", "INFO order 2 paid", "ERROR booking 3 refused"} {
+		s.lines.Add(journal, model.Entry{
+			Timestamp: noon + int64(i),
+			Line:      "2027-01-09 08:15:02 " + line,
+			Metadata:  []model.Pair{{Name: levelLabel, Value: "info"}},
+		})
+	}
+	found := s.described(t, everything)
+	require.Contains(t, found, "info order <_> paid")
+	require.Contains(t, found, "error booking 3 refused")
+	selection := found["error booking 3 refused"].Selection
+	for _, stages := range []string{selection.Stages, selection.Rule} {
+		require.Equal(t, map[string]int64{"shop": 1}, s.counts(t, everything+" "+stages, serviceName), stages)
+	}
+}
+
 func TestSelectionHasNoExclusionThatAnotherCovers(t *testing.T) {
 	all := []Pattern{{Text: "sent <_> now"}, {Text: "sent <_> to <_> now"}, {Text: "sent <_> to <_> again now"}}
-	require.NoError(t, selectAll(t.Context(), all, false))
+	require.NoError(t, selectAll(t.Context(), all, false, nil))
 	selection := all[0].Selection
 	require.Equal(t, `|> "sent <_> now" !> "sent <_> to <_> now"`, selection.Stages)
 	require.Equal(t, selection.Stages+` !> "sent <_> to <_> again now"`, selection.Rule)

@@ -86,6 +86,7 @@ func (a *adviser) checkFields(p *part, taken []string) {
 
 		if uses[field] > usedAsTerm && (name.Kind == searchexpr.Field || name.Kind == searchexpr.Severity) {
 			a.checkOwnValues(terms, &name)
+			a.checkWrappedValues(&name, sample)
 		}
 
 		switch {
@@ -190,6 +191,18 @@ func (a *adviser) checkOwnValues(terms []string, name *searchexpr.Name) {
 	if own := otherValue(samples, name.Key, func(s labels.Labels) string { return s.Get(name.Label) }); own != "" {
 		a.note("In a pipe, %s is the label of the stream. Some lines have their own %[1]s, such as %q. "+
 			"Write %[1]s_extracted to use that field.", name.Label, truncate.Prefix(own, 40))
+	}
+}
+
+// checkWrappedValues notes the wrapped lines whose field differs from the wrapper's, which a pipe takes.
+func (a *adviser) checkWrappedValues(name *searchexpr.Name, sample engine.Streams) {
+	for stream, entry := range (&serviceSample{streams: sample}).entries {
+		taken, _ := searchexpr.CutQuoted(stream.Get(valueLabel))
+		if own := wrappedValue(storedLine(entry), name.Key); own != "" && !slices.Contains(taken, own) {
+			a.note("In a pipe, %s is the field of the wrapper. Some lines have their own %[1]s, such as %q. "+
+				"Write %[1]s_extracted to use that field.", name.Label, truncate.Prefix(own, 40))
+			return
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/jsonscan"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -124,7 +125,9 @@ func withWritten(query *syntax.LogQuery, label, field string) (*syntax.LogQuery,
 			return own
 		}
 		if text := line.Entries[0].Line; own == "" && keepsLine && strings.Contains(text, "[") {
-			array = arrayIn([]byte(text), field)
+			for _, text := range slices.Concat([]string{text}, logline.WrappedLines(text)) {
+				array = cmp.Or(array, arrayIn([]byte(text), field))
+			}
 		}
 		return cmp.Or(array, joinValues(labelIn(line, label)))
 	}

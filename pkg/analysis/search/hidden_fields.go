@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -17,12 +18,12 @@ import (
 // read only if no stream passes the filter. So pod:api-1 stays cheap, and lines that merely name the pod cause no note.
 
 // hiddenSuffix makes the name of a hidden field.
-const hiddenSuffix = "_extracted"
+const hiddenSuffix = logline.HiddenSuffix
 
 // hiddenNote says how to reach the field that a label hides.
 func hiddenNote(label string) string {
 	return fmt.Sprintf("A label or structured metadata named %s takes precedence over the field of the same name in "+
-		"the line. Write %[1]s%s to use that field.", label, hiddenSuffix)
+		"the line, and so does a wrapper's field. Write %[1]s%s to use that field.", label, hiddenSuffix)
 }
 
 // hides reports whether no value of a stream label passes a filter, but the streams with that label have lines for a
@@ -56,10 +57,30 @@ func (c *check) meansHiddenField(look *lookups) bool {
 		look.hides(c.term.Label, &syntax.Search{Search: alone}, look.query(append(c.others, c.hiddenTerm())...))
 }
 
+// meansWrappedField is meansHiddenField for a field that a wrapper's field hides. It costs lookups only if one of the
+// first lines has such a field.
+func (c *check) meansWrappedField() bool {
+	look := c.glance()
+	hasHidden := func(line string) bool { return wrappedValue(line, c.term.Key) != "" }
+	return c.optional && c.term.IsField() && !c.term.IsOfHidden() && slices.ContainsFunc(c.first.lines, hasHidden) &&
+		!look.finds(c.alone()) && look.finds(c.hiddenTerm())
+}
+
+// wrappedValue returns the value of a field that a wrapper's field hides, or "".
+func wrappedValue(line, key string) (value string) {
+	if logline.WrappingOf([]byte(key)) == logline.NeverWraps {
+		new(logline.Reader).Hidden([]byte(line), key, func(f *logline.Field) bool {
+			value = string(f.Value)
+			return false
+		})
+	}
+	return value
+}
+
 // checkHiddenField names the hidden field, unless explainTerm has looked for it.
 func (c *check) checkHiddenField() {
 	look := c.lookups // A limit may refuse the other reading of a term that is right, so its errors get no note.
-	if !c.triedHidden[c.hiddenTerm()] && c.meansHiddenField(&look) {
+	if !c.triedHidden[c.hiddenTerm()] && (c.meansHiddenField(&look) || c.meansWrappedField()) {
 		c.note("%s", hiddenNote(c.term.Label))
 		c.suggest(c.term.NameSpan, c.term.Label+hiddenSuffix)
 	}

@@ -50,6 +50,21 @@ func TestNotesNameAHiddenField(t *testing.T) {
 	assert.Contains(t, s.advise("app:nginx -host:shop.*").Suggestions, "app:nginx -host_extracted:shop.*")
 }
 
+func TestNotesNameTheFieldsOfAWrappedLine(t *testing.T) {
+	s := newStore(t, inBucket)
+	for range 20 {
+		const line = `{"level":"info","host":"db-3","mdc":{"user_id":42}}`
+		s.add(serviceStream("vector"), fmt.Sprintf(`{"host":"node-1","message":%q}`, line))
+	}
+	for text, want := range map[string]int{
+		"host:db-3": 1, "-host:db-3": 1, "| top host": 1, "host:node-1": 0, "-host:db-4": 0, "| top host_extracted": 0,
+	} {
+		notes := strings.Join(s.notes("service:vector "+text), "\n")
+		assert.Equal(t, want, strings.Count(notes, "_extracted to use"), "%s: %s", text, notes)
+	}
+	assert.Contains(t, s.advise("user_id:42").Suggestions, "mdc.user_id:42")
+}
+
 func TestWordsSkipWhatCarriersAdd(t *testing.T) {
 	for name, opts := range storages {
 		s := newStore(t, opts)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/analysis/detected"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -181,10 +184,23 @@ func (l *lookups) names() (names []string) {
 		}
 	}
 	catalogue, _ := l.run(all, engine.CatalogueRequest{}).(engine.Catalogue)
+	mayWrap := false
 	for _, field := range catalogue.Fields {
 		names = append(names, cmp.Or(strings.Join(field.Path, "."), field.Name))
+		mayWrap = mayWrap || logline.WrappingOf([]byte(field.Name)) != logline.NeverWraps
 	}
-	return names
+	wrapped := map[string]bool{}
+	if mayWrap { // The catalogue lacks the fields of wrapped lines.
+		for _, entry := range (&serviceSample{streams: l.newest(all, sampleLines)}).entries {
+			for _, line := range logline.WrappedLines(storedLine(entry)) {
+				paths := detected.PathsOf(line)
+				for _, offer := range new(logline.Reader).Offers([]byte(line), sampleLines) {
+					wrapped[cmp.Or(strings.Join(paths[offer.Name], "."), offer.Name)] = true
+				}
+			}
+		}
+	}
+	return append(names, slices.Sorted(maps.Keys(wrapped))...)
 }
 
 // ServiceLabel returns the label by which summaries list the services of a time range: the one that the most bytes

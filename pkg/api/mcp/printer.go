@@ -142,7 +142,8 @@ func (p *printer) line(e entry, known labels.Labels, width int) string {
 	if set := own.Labels(); !set.IsEmpty() {
 		text = labelsText(set, width) + " " + text
 	}
-	return p.out.clock(e.Timestamp, "15:04:05.000") + " " + levelText(e.labels.Get(levelLabel)) + text
+	level := logline.LevelOfEntry(e.labels, e.labels.Get(levelLabel), e.Line)
+	return p.out.clock(e.Timestamp, "15:04:05.000") + " " + levelText(level) + text
 }
 
 func (p *printer) cluesOf(line string) lineClues {

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
@@ -30,6 +33,8 @@ type Source struct {
 
 	warnings  []string
 	bytesRead int64
+	// hasHiddenErrors is set once countGroups has found an error whose stored level is info.
+	hasHiddenErrors bool
 }
 
 // Query runs a query. It parses the text of a request that has no expression.
@@ -51,7 +56,7 @@ func (s *Source) Query(ctx context.Context, req engine.Request) (res engine.Resu
 // Warnings returns the warnings so far, each once.
 func (s *Source) Warnings() []string { return slices.Compact(slices.Sorted(slices.Values(s.warnings))) }
 
-// Group identifies the lines of a service at a level.
+// Group identifies the lines of a service at a level, which is that of logline.LevelOfEntry.
 type Group struct {
 	Service string
 	Level   string
@@ -77,10 +82,49 @@ func (c Counts) Levels() (levels []string) {
 	return slices.Compact(levels)
 }
 
-// Count returns the exact number of lines of each group.
+// Count returns the exact number of lines of each service and stored level.
 func (s *Source) Count(ctx context.Context, query *syntax.LogQuery, within model.Interval) (Counts, error) {
 	window := time.Duration(within.End - within.Start)
 	return s.sum(ctx, engine.CountLines(query, window, serviceLabel, levelLabel), within)
+}
+
+// countGroups is Count that moves the errors whose stored level hides them to the groups of errors.
+func (s *Source) countGroups(ctx context.Context, query *syntax.LogQuery, within model.Interval) (Counts, error) {
+	counts, err := s.Count(ctx, query, within)
+	mayHide := func(level string) bool { return level == "" || logline.IsDefaultPriority(level) }
+	if err != nil || !slices.ContainsFunc(counts.Levels(), mayHide) {
+		return counts, err
+	}
+
+	hidden, err := s.Count(ctx, HiddenErrors(query), within)
+	if err != nil {
+		return nil, err
+	}
+	for g, n := range hidden {
+		s.hasHiddenErrors = true
+		counts[Group{g.Service, logline.Error.String()}] += n
+		if counts[g] -= n; counts[g] <= 0 {
+			delete(counts, g)
+		}
+	}
+	return counts, nil
+}
+
+var (
+	// journalMatchers select the streams for which logline.HidesErrors holds.
+	journalMatchers = []*labels.Matcher{
+		labels.MustNewMatcher(labels.MatchNotEqual, logline.UnitLabel, ""),
+		labels.MustNewMatcher(labels.MatchRegexp, logline.PriorityLabel, logline.DefaultPriorities()),
+	}
+	errorSearch, _ = searchexpr.Parse("level>=error", 0) // The text is valid.
+)
+
+// HiddenErrors narrows a query to the lines for which logline.IsHiddenError holds.
+func HiddenErrors(query *syntax.LogQuery) *syntax.LogQuery {
+	return &syntax.LogQuery{
+		Matchers: slices.Concat(query.Matchers, journalMatchers),
+		Stages:   slices.Concat([]syntax.Stage{&syntax.Search{Search: errorSearch}}, query.Stages),
+	}
 }
 
 // sum evaluates a sum by groups, whose window is the time range.

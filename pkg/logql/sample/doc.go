@@ -13,6 +13,8 @@
 // The error: of N lines, a sample of size S has at least one in w = ceil(4N/S) lines of each group. The estimate of any
 // n lines has a standard error of at most sqrt(n*w).
 //
+// The journal's label level=info hides errors from detected_level. Queries of their own count and draw them.
+//
 // Drawing single lines decompresses all blocks. From twice scanBytesPerLine*S bytes on, large groups are therefore
 // drawn from a random part of their blocks. The error of a burst then depends on the number of its blocks.
 //

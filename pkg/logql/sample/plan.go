@@ -136,7 +136,7 @@ func (p *Plan) measureRange(ctx context.Context, within model.Interval) (lines, 
 		return nil, nil, err
 	}
 
-	if lines, err = p.source.Count(ctx, p.req.Query, within); err != nil {
+	if lines, err = p.source.countGroups(ctx, p.req.Query, within); err != nil {
 		return nil, nil, err
 	}
 	if lines.Total() <= maxBytes/blockBytes { // So few lines fit even if each fills a block.

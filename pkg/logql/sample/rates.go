@@ -66,6 +66,8 @@ type thinning struct {
 	// blocks has the groups of which blocks are left out. The query is then restricted to one level.
 	blocks Counts
 	level  string
+	// isOneLevel is set if all lines of the query count at that level, whatever their stored level is.
+	isOneLevel bool
 }
 
 // Block implements engine.Thinning.
@@ -81,6 +83,9 @@ func (t thinning) blockRate(stream labels.Labels) int64 {
 // Entries implements engine.Thinning.
 func (t thinning) Entries(stream labels.Labels) (func([]model.Pair) int64, int64) {
 	ofStream := Group{stream.Get(serviceLabel), stream.Get(levelLabel)}
+	if t.isOneLevel {
+		ofStream.Level = t.level
+	}
 	blocks := t.blockRate(stream)
 	least := int64(1)
 	if ofStream.Service != "" {

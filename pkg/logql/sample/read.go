@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -28,6 +29,8 @@ type Line struct {
 	Stream labels.Labels
 	// Weight is the number of lines that the line represents.
 	Weight int64
+	// IsHiddenError is set if Level is error although the stored level is not.
+	IsHiddenError bool
 }
 
 // Read calls add with batches of the sample of Request.Ranges[i]. The batches are in the order of time.
@@ -75,7 +78,7 @@ func (p *Plan) read(
 	step := divideUp(part.End-part.Start, pieces)
 	for start := part.Start; start < part.End; {
 		piece := model.Interval{Start: start, End: start + min(step, part.End-start)}
-		counts, err := p.source.Count(ctx, p.req.Query, piece)
+		counts, err := p.source.countGroups(ctx, p.req.Query, piece)
 		if err != nil {
 			return err
 		}
@@ -98,6 +101,9 @@ func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, lim
 	}
 
 	batch, full, err := p.source.lines(ctx, queries...)
+	if err == nil && thins && p.source.hasHiddenErrors && p.oneIn != nil {
+		batch, err = p.redrawHidden(ctx, p.params(part, limit), counts, batch)
+	}
 	if full {
 		p.source.warnings = append(p.source.warnings, "many lines arrived during the request, and some are not counted")
 	}
@@ -105,6 +111,22 @@ func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, lim
 		weigh(batch, counts)
 	}
 	return batch, err
+}
+
+// redrawHidden replaces the hidden errors of a batch by a sample at the rate of errors. The engine draws a line by its
+// stored level, so the batch has them at the rate of info.
+func (p *Plan) redrawHidden(
+	ctx context.Context, params engine.LogRequest, counts Counts, batch []Line,
+) ([]Line, error) {
+	t := p.thinningOf(counts)
+	t.level, t.isOneLevel = logline.Error.String(), true
+	params.Thinning = t
+	params.Text = syntax.WithStages(HiddenErrors(p.req.Query), p.req.Then...).String()
+	hidden, _, err := p.source.lines(ctx, params)
+	for i := range hidden {
+		hidden[i].Level, hidden[i].IsHiddenError = t.level, true
+	}
+	return append(slices.DeleteFunc(batch, func(l Line) bool { return l.IsHiddenError }), hidden...), err
 }
 
 // params returns the query for all lines of a part.
@@ -157,7 +179,9 @@ func (s *Source) lines(ctx context.Context, queries ...engine.LogRequest) (batch
 		for _, stream := range streams {
 			for j := range stream.Entries {
 				l := Line{LogEntry: &stream.Entries[j], Stream: stream.Labels, Weight: 1}
-				l.Group = Group{l.label(serviceLabel), l.label(levelLabel)}
+				stored := l.label(levelLabel)
+				l.Group = Group{l.label(serviceLabel), logline.LevelOfEntry(l.Stream, stored, l.Line)}
+				l.IsHiddenError = l.Level != stored
 				batch = append(batch, l)
 			}
 		}

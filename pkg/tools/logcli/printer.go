@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/analysis/search"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
@@ -207,9 +209,8 @@ func (p *printer) text(entries []client.Entry) {
 	}
 	for i, e := range entries {
 		at := time.Unix(0, e.Timestamp).In(p.location).Format(p.timeLayout)
-		level := logline.ReadStoredLevel([]byte(cmp.Or(e.Labels["level"], e.Labels[logline.DetectedLevel]))).Named
-		if c := levelColours[level.Class()]; p.paint && c != "" {
-			at = c + at + colourOff
+		if p.paint {
+			at = paintedByLevel(at, &e)
 		}
 		if p.matches != nil {
 			at = map[bool]string{true: "> ", false: "  "}[p.matches[i]] + at
@@ -277,6 +278,16 @@ const (
 	red       = "\x1b[31m"
 	yellow    = "\x1b[33m"
 )
+
+// paintedByLevel returns a text in the colour of an entry's level.
+func paintedByLevel(text string, e *client.Entry) string {
+	stored := cmp.Or(e.Labels["level"], e.Labels[logline.DetectedLevel])
+	level := logline.ReadStoredLevel([]byte(logline.LevelOfEntry(labels.FromMap(e.Labels), stored, e.Line))).Named
+	if c := levelColours[level.Class()]; c != "" {
+		return c + text + colourOff
+	}
+	return text
+}
 
 // levelColours are the colours of the important levels.
 var levelColours = map[logline.Level]string{logline.Critical: red, logline.Error: red, logline.Warn: yellow}

@@ -19,9 +19,9 @@ type frame struct {
 	// if the message is not a field.
 	key   int
 	value int
-	// quoted is set if the message is the content of a quoted string, and closed if the closing quote follows it.
-	quoted bool
-	closed bool
+	// quotings counts the quoted strings that the message lies in, and closing is the quote that follows it.
+	quotings int
+	closing  string
 	// site is the hash of the line's call site, or 0.
 	site uint64
 }
@@ -39,13 +39,10 @@ func locate(line string, keys []string) frame {
 		f.site = maphash.Bytes(siteSeed, header.CallSite)
 	}
 	newline := "\n"
-	if key, value, end := messageField(line[f.from:], keys); end > 0 {
-		f.key, f.value, f.to = f.from+key, f.from+value, f.from+end
-		if f.quoted = line[f.value] == '"'; f.quoted {
-			f.value, newline = f.value+1, `\n`
-			if f.closed = f.to > f.value && line[f.to-1] == '"'; f.closed {
-				f.to--
-			}
+	if field := messageField(line[f.from:], keys); field.to > 0 {
+		f.key, f.value, f.to = f.from+field.key, f.from+field.value, f.from+field.to
+		if f.quotings, f.closing = field.quotings, field.closing; f.quotings > 0 {
+			newline = strings.Repeat(`\`, 1<<(f.quotings-1)) + "n"
 		}
 		f.from, f.site = f.value, callerField(line)
 		// Container runtimes put a whole line into the field.
@@ -55,7 +52,7 @@ func locate(line string, keys []string) frame {
 	}
 	if i := strings.Index(line[f.from:f.to], newline); i > 0 && line[f.from+i-1] != '\\' {
 		if f.from+i+len(newline) < f.to {
-			f.to, f.closed = f.from+i, false
+			f.to, f.closing = f.from+i, ""
 		}
 	}
 	return f
@@ -95,7 +92,7 @@ func (s *shape) cutFrame(line string, seen int, f frame, cfg *Config, literal bo
 	z := tokenizer{
 		tokens:    s.tokens[:0],
 		maxTokens: min(cfg.MaxTokens, maxTokens),
-		escaped:   f.quoted,
+		escaped:   f.quotings > 0,
 		truncated: f.to == seen && seen < len(line),
 		literal:   literal,
 	}
@@ -115,9 +112,9 @@ func (s *shape) cutFrame(line string, seen int, f frame, cfg *Config, literal bo
 	}
 	z.message(line[f.from:f.to])
 	end := f.to
-	if f.closed {
-		z.add(`"`, frameText)
-		end++
+	if f.closing != "" {
+		z.add(f.closing, frameText)
+		end += len(f.closing)
 	}
 	if end < len(line) {
 		z.add("", frameWildcard)

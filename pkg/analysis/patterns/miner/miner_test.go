@@ -108,6 +108,20 @@ func TestMessage(t *testing.T) {
 	}
 }
 
+func TestMessageOfAWrappedLine(t *testing.T) {
+	wrap := func(name, line string) string { return fmt.Sprintf(`{"host":"a",%q:%q}`, name, line+"\n") }
+	for line, want := range map[string]string{
+		`{"level":"info","id":"\ud83d\ude00 ä","msg":"say \"hi\" 7","a":1}`: `say "hi" 7`,
+		`{"level":"info","msg":"no disk\n\tat main"}`:                       "no disk",
+		`level=info msg=served took=3ms`:                                    "served",
+		"2027-01-09 08:15:01 ERROR connection refused":                      "connection refused",
+	} {
+		for _, wrapped := range []string{wrap("log", line), wrap("MESSAGE", line), wrap("message", wrap("log", line))} {
+			assert.Equal(t, want, New(DefaultConfig()).Add(wrapped, true).Template.Message(), wrapped)
+		}
+	}
+}
+
 func TestValuesStayWhileAllLinesHaveThem(t *testing.T) {
 	m := New(DefaultConfig())
 	first := m.Add("08:15:01 INFO starting version 2.4.1 (was 2.4.0)", true).Template

@@ -1,8 +1,11 @@
 package miner
 
 import (
+	"math/bits"
 	"slices"
 	"strings"
+
+	"logstore/pkg/format/logline"
 )
 
 // Wildcard replaces what differs between the lines of a template.
@@ -139,15 +142,22 @@ func (t *Template) exactTokens() []token {
 // Message returns Exact for the message alone, without the header and other fields.
 func (t *Template) Message() string {
 	tokens := slices.DeleteFunc(slices.Clone(t.exactTokens()), func(one token) bool { return !one.inMessage() })
-	quoted := slices.ContainsFunc(t.tokens, func(one token) bool {
+	// In a wrapped line, the opening quote has escapes, and the message as many more.
+	wrappers := 0
+	if quote := slices.IndexFunc(t.tokens, func(one token) bool {
 		return one.kind == frameText && strings.HasSuffix(one.text, `"`)
-	})
-	if quoted {
+	}); quote >= 0 {
 		for i := range tokens {
 			tokens[i].text = unescape(tokens[i])
 		}
+		key := strings.TrimSuffix(t.tokens[quote].text, `"`)
+		wrappers = bits.Len(uint(len(key) - len(strings.TrimRight(key, `\`))))
 	}
-	if text := strings.TrimSpace(format(tokens)); text != "" {
+	message := []byte(format(tokens))
+	for range wrappers {
+		message, _ = logline.AppendUnquoted(nil, message)
+	}
+	if text := strings.TrimSpace(string(message)); text != "" {
 		return text
 	}
 	return t.String()
