@@ -37,3 +37,11 @@ func TestUIValues(t *testing.T) {
 	p.Start()
 	pageTests(t, "values.test.mjs", "UI_URL="+p.URL)
 }
+
+// TestUIWrapped tests the lines that shippers have wrapped.
+func TestUIWrapped(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "wrapped.test.mjs", "UI_URL="+p.URL)
+}

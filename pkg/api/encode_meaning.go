@@ -47,8 +47,10 @@ type entryMeaning struct {
 	Trace      namedID  `json:"trace,omitzero"`
 	RequestID  namedID  `json:"request_id,omitzero"`
 	Attributes []string `json:"attributes,omitempty"`
-	// Level is the level that a search sees, if the stored one is no name of a level, as 50 or E.
+	// Level is the level that a search sees, if the stored one hides an error or is no name of a level, as 50 or E.
 	Level string `json:"level,omitempty"`
+	// Wrapped is the program's line within a wrapper, unless it is plain text, which Message has.
+	Wrapped string `json:"wrapped,omitempty"`
 }
 
 // namedID is an ID with the name of its field.
@@ -82,8 +84,16 @@ func meaningOf(stream labels.Labels, en *engine.LogEntry) *entryMeaning {
 		level = logline.ReadStoredLevel(stored).Of([]byte(en.Line))
 		m.Level = level.String()
 	}
+	if shown := logline.LevelOfEntry(stream, level.String(), en.Line); shown != level.String() {
+		level, m.Level = logline.Error, shown
+	}
 	m.Header = e.Header(level)
 	m.BeforeFields = e.BeforeFields()
+	if line := e.ProgramLine(); line != en.Line {
+		if m.BeforeFields != "" || logline.FormatOf([]byte(line)) != logline.Text {
+			m.Wrapped = line
+		}
+	}
 
 	r := e.Request()
 	m.Request.Method, m.Request.Path, m.Request.Status, m.Request.Fields = r.Method, r.Path, r.Status, r.Fields

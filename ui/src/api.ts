@@ -7,7 +7,7 @@ import { zoneOffsets } from './zone';
 export const base = location.pathname.replace(/\/ui(\/.*)?$/, '');
 
 export type Labels = Record<string, string>;
-export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels; request?: Labels; pairs?: Labels; meaning?: Meaning; ownMetadata?: string[] }
+export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels; request?: Labels; pairs?: Labels; wrappedPairs?: Labels; meaning?: Meaning; ownMetadata?: string[] }
 
 // Meaning is what the store reads in an entry's line and metadata. Its fields have the names that LogQL gives them.
 export interface Meaning {
@@ -18,8 +18,10 @@ export interface Meaning {
   // header stands before the message, and before_fields before the whole of a line in JSON or logfmt.
   header?: { text: string; source?: string };
   before_fields?: string;
-  // level is what a stored level such as 50 or E means.
+  // level is what a stored level such as 50 or E means, or the error that it hides.
   level?: string;
+  // wrapped is the program's line within a wrapper, unless that is plain text, which message has.
+  wrapped?: string;
   // An exception without fields is in the message.
   exception?: { lines: string[]; fields?: string[]; stack_field?: string };
   error?: { field: string; text: string };

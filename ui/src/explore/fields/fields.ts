@@ -107,7 +107,10 @@ export function fieldsIn(e: Entry): Fields {
 }
 
 // pairsIn returns the values that a search finds in an entry's line, apart from those in arrays.
-export const pairsIn = (e: Entry) => (e.meta.pairs ? new Map(Object.entries(e.meta.pairs)) : fieldsIn(e).values);
+export function pairsIn(e: Entry): Map<string, string> {
+  const { pairs, wrappedPairs } = e.meta, own = pairs ? new Map(Object.entries(pairs)) : fieldsIn(e).values;
+  return wrappedPairs ? new Map([...own, ...Object.entries(wrappedPairs)]) : own;
+}
 
 // valueOf returns what an entry has under a name, wherever it came from. A parser adds "_extracted" to the name of a label.
 export function valueOf(e: Entry, name: string): string {

@@ -23,7 +23,8 @@ export function likeStage(e: Entry): string {
   if (path) return `|> ${quote(`<_>"${access.get('method')} ${path}<_>" ${access.get('status')} <_>`)}`;
   const head = headOf(e).split('\n')[0];
   // The filter looks at the line as it was sent, where a message in JSON has escapes.
-  const sent = e.line.includes(head) ? head : JSON.stringify(head).slice(1, -1);
+  const escaped = (text: string) => JSON.stringify(text).slice(1, -1);
+  const sent = [head, escaped(escaped(head))].find((text) => e.line.includes(text)) ?? escaped(head);
   const text = (plain(sent) === sent && e.line.includes(sent) ? sent : plain(sent)).slice(0, longest);
   const parts = text.replace(/<_>/g, ' ').replace(varies, '\0').split('\0').map((p) => p.trimEnd() === '' ? ' ' : p);
   const fixed = parts.filter((p) => p.trim().length > 1);

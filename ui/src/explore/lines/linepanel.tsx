@@ -14,7 +14,7 @@ import { Likeness } from './likeness';
 import { Words } from './linetext';
 import type { Find } from './matches';
 import { Menu, type MenuAt } from '../menu';
-import { causeOf, exceptionsOf, idsOf, saidBy } from './message';
+import { causeOf, exceptionsOf, idsOf, meaningOf, saidBy } from './message';
 import { usePatterns } from '../patterns';
 import { valuesChoice, wildcardAt } from '../wildcards';
 import type { Offer } from './values';
@@ -44,7 +44,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
   const [menu, setMenu] = useState<(MenuAt & { at?: number }) | null>(null);
   const offer: Offer = (anchor, title, choices) => setMenu({ anchor, title, choices, at: Number((anchor as HTMLElement).dataset.at ?? -1) });
   const said = saidBy(entry), level = levelOf(entry), ids = idsOf(entry), cause = causeOf(entry);
-  const { text, styled, gaps } = useMemo(() => spans(said?.message || entry.line), [entry]);
+  const { text, styled, gaps } = useMemo(() => spans(said?.message || meaningOf(entry).wrapped || entry.line), [entry]);
   // The frames of a stack trace are not wrapped, so that each has one row.
   const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
   // An exception that does not stand before the frames is repeated on top.
@@ -70,7 +70,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
       </div>
       <Likeness entry={entry} start={start} end={end} goTo={actions.first} widen={actions.widen} />
       <Values entry={entry} acts={acts} find={find} offer={offer} />
-      <details class="sent"><summary><Icon name="chevron-right" />Raw line<span class="num quiet">{bytes(new TextEncoder().encode(entry.line).length)}</span></summary>
+      <details class="sent" open={!!entry.meta.wrappedPairs}><summary><Icon name="chevron-right" />Raw line<span class="num quiet">{bytes(new TextEncoder().encode(entry.line).length)}</span></summary>
         <pre>{plain(entry.line).slice(0, long)}{entry.line.length > long && '\n…'}</pre>
       </details>
       {menu && <Menu menu={varying ? { ...menu, choices: menu.choices.toSpliced(innerWidth > 760 ? Infinity : 0, 0, { icon: 'table-2', ...valuesChoice(...varying, acts) }) } : menu} close={() => setMenu(null)} />}

@@ -56,8 +56,8 @@ const known = new WeakMap<Entry, Said | null>();
 export function saidBy(e: Entry): Said | null {
   let said = known.get(e);
   if (said !== undefined) return said;
-  const line = e.line.slice(meaningOf(e).before_fields?.length), timed = line !== e.line;
-  const fields = timed ? fieldsOf(line) : fieldsIn(e), { parser, values } = fields;
+  const { wrapped, before_fields: timed } = meaningOf(e), line = (wrapped ?? e.line).slice(timed?.length);
+  const fields = line === e.line ? fieldsIn(e) : fieldsOf(line), { parser, values } = fields;
   said = null;
   // A line that comes with pairs has more than the parser shows, such as keys in another script. Fields behind a time always come with pairs.
   const whole = !e.meta.pairs || (timed && (parser === 'json' || Object.keys(e.meta.pairs).every((n) => values.has(n))));
@@ -65,9 +65,12 @@ export function saidBy(e: Entry): Said | null {
   // Behind a time, pairs without a message read better as the text that they are.
   if (whole && structured(line, parser) && (!timed || parser === 'json' || name)) {
     const all = listed(fields), head = all.find(([n, v]) => n === name && v !== '');
+    // A wrapped line without a message stands in the place of one.
+    const text = wrapped && !head ? '' : message ?? '';
     const rest = all.filter((field) => field !== head).filter(([n, v]) => v !== '' && !(own.test(n) && (!/l(e?ve?)l|severity/.test(n) || toLevel(v) !== 'unknown')));
-    said = { message: head && hasSeveral(head) ? head[1] : message ?? '', name, rest };
-  } else if (!e.line.trim() && message) said = { message, name, rest: [] };
+    said = { message: head && hasSeveral(head) ? head[1] : text, name: text && name, rest };
+  } else if (wrapped) said = { message: wrapped, name: '', rest: [] };
+  else if (!e.line.trim() && message) said = { message, name, rest: [] };
   const leading = [...request?.fields ?? [], duration?.field];
   const metadata = [...new Set([...leading, error?.field, ...exception?.fields ?? [], ...attributes])]
     .map((n = ''): Field => [n, e.meta.structuredMetadata?.[n] ?? ''])

@@ -7,7 +7,7 @@ import { Name } from '../../parts';
 import { count } from '../../units';
 import { type Acts, counting, valueChoices } from '../fields/choices';
 import { titleOf, type Value, valuesOf } from '../fields/clicks';
-import { fieldsIn, isSpelled, searched } from '../fields/fields';
+import { fieldsIn, fieldsOf, isSpelled, type Node, searched } from '../fields/fields';
 import type { Choice } from '../menu';
 import { plain } from './ansi';
 import { LineText } from './linetext';
@@ -25,13 +25,35 @@ interface Item {
 
 const flat = (field: Value): Item => ({ key: titleOf(field), depth: 0, text: field.value, field });
 
+const plainItem = ({ key, depth, value, opens, size }: Node): Item =>
+  opens
+    ? { key, depth, text: opens === '[' ? `[${size}]` : `{${size}}`, opens: size > 0 }
+    : { key, depth, text: value ?? 'null' };
+
+// wrappedItems lists the fields of a wrapped line, as a tree if it is JSON. No parser of LogQL finds them.
+function wrappedItems(entry: Entry, all: Value[]): Item[] {
+  const { wrappedPairs = {}, meaning } = entry.meta;
+  const { nodes } = fieldsOf(meaning?.wrapped ?? '');
+  const keyOf = (name: string) => name.replace(/_extracted$/, '');
+  const isWrapped = (v: Value) => [v.name, keyOf(v.name), v.path ?? ''].some((n) => wrappedPairs[n] === v.value);
+  const fields = all.filter((v) => v.stage && isWrapped(v));
+  if (!nodes.length) return fields.map(flat);
+  return nodes.map((node) => {
+    const { name, path, each, value } = node;
+    const field = all.find((v) => v.value === value && (keyOf(v.name) === name || v.path === path));
+    const byPath = value && (each || (field?.name === name && field.stage));
+    return { ...plainItem(node), field: byPath ? { ...searched(path), value, from: 'json' } : field };
+  });
+}
+
 // itemsOf lists the fields of an entry, and its labels.
 export function itemsOf(entry: Entry): Record<'Fields' | 'Labels', Item[]> {
   const { nodes, values, arrays } = fieldsIn(entry);
   const all = valuesOf(entry);
-  const tree = nodes.map(({ key, depth, name, path, each, value, opens, size }): Item => {
-    const item = { key, depth, text: value ?? 'null' };
-    if (opens) return { ...item, text: opens === '[' ? `[${size}]` : `{${size}}`, opens: size > 0 };
+  const outer = nodes.map((node): Item => {
+    const { name, path, each, value, opens } = node;
+    const item = plainItem(node);
+    if (opens) return item;
     if (value && !each && isSpelled(path)) return { ...item, field: { ...searched(path), value, from: 'json' } };
     if (value === null || (!each && values.get(name) !== value)) return item;
     // A label or attribute of this name stands for the field if it has the same value.
@@ -41,6 +63,7 @@ export function itemsOf(entry: Entry): Record<'Fields' | 'Labels', Item[]> {
     const names = taken ? { name: `${name}_extracted` } : { name, path };
     return { ...item, field: { ...names, value, from: 'json', stage } };
   });
+  const tree = [...wrappedItems(entry, all), ...outer];
   const inTree = new Set(tree.map(({ field }) => `${field?.name}=${field?.value}`));
   // The record's own attributes come before those of its process. What the header of the panel says already comes last.
   const inRow = new Set(saidBy(entry)?.rest.map(([name]) => name));
