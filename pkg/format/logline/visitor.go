@@ -15,6 +15,25 @@ func isOfVisitor(name, line []byte) bool {
 		(Path.NamedBy(name) || hasEnding(name, "agent", "ua", "args", "query", "querystring")) && HasMethod(line)
 }
 
+// mayBeVisitors reports whether a level within a field of a line must not count. If the line's own fields describe a
+// request, such a field may hold the parameters or the body, and a debug level there would get the request dropped.
+func mayBeVisitors(level Level, line []byte) bool {
+	if level != Debug && level != Trace || !HasMethod(line) {
+		return false
+	}
+	r := readers.Get().(*Reader)
+	defer readers.Put(r)
+	fields := RequestFields{Last: Path}
+	r.OwnValues(line, "", func(f *Field) bool {
+		if WrappingOf(f.Name) == NeverWraps {
+			fields.Add(f.Name, f.Value)
+		}
+		return true
+	})
+	request := fields.Partial()
+	return request.Method != nil && (request.Path != nil || request.Status != 0)
+}
+
 // endsInRequest reports whether a header that ends at an offset has run into the request of an access log, where the
 // method TRACE or a query looks like a level.
 func endsInRequest(line []byte, end int) bool {
