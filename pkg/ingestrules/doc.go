@@ -6,8 +6,9 @@
 // between members have passed a distributor, and do not pass the rules again.
 //
 // Rules run in the order of the file, and each sees the entry as the rules before it left it. Packages syntax and
-// pipeline evaluate match, so a rule selects what the same query would. A label that a rule sets
-// (set_labels.go) is hidden from later rules: all select by the labels that were sent.
+// pipeline evaluate match. Where an entry has several readings, a mask selects more than the same query would, and
+// other rules less (readings.go). A label that a rule sets (set_labels.go) is hidden from later rules: all select by
+// the labels that were sent.
 //
 // Line filters and the searches for literals run over many lines at a time (screen.go).
 //

@@ -13,7 +13,8 @@ import (
 )
 
 // A query that misreads an entry can be corrected, but a rule acts once. So where an entry can be read in several ways,
-// a mask applies if any reading matches, and a drop or label rule only if all do.
+// a mask applies if any reading matches, and a drop or label rule only if all do. This file lists the readings of the
+// selector and of the level. Each term and word of a search has its own (pipeline/search_rule.go).
 
 // applies reports whether the rule applies, given whether it matches under each reading.
 func (r *rule) applies(readings iter.Seq[bool]) bool {
@@ -24,6 +25,17 @@ func (r *rule) applies(readings iter.Seq[bool]) bool {
 		}
 	}
 	return !isMask
+}
+
+// selects reports whether the rule's tenants and selector let it apply to a stream.
+func (r *rule) selects(tenantID string, stream labels.Labels) bool {
+	return r.appliesTo(tenantID) && r.applies(func(yield func(bool) bool) {
+		for reading := range model.Readings(stream) {
+			if !yield(labels.Selector(r.matchers).Matches(reading)) {
+				return
+			}
+		}
+	})
 }
 
 // matches reports whether the rule's searches and filters on metadata let it apply to an entry.

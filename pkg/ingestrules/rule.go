@@ -229,26 +229,6 @@ func (r *rule) appliesTo(tenantID string) bool {
 	return r.Tenants == nil || slices.Contains(r.Tenants, tenantID) || slices.Contains(r.Tenants, anyTenant)
 }
 
-func (r *rule) selects(tenantID string, stream labels.Labels) bool {
-	for _, m := range r.matchers {
-		if !r.accepts(m, stream) {
-			return false
-		}
-	}
-	return r.appliesTo(tenantID)
-}
-
-// accepts reports whether a stream passes a matcher of the selector. A file that was pushed without a host names its
-// machine in another label. If that gives another answer, a mask applies, and a drop rule keeps the lines.
-func (r *rule) accepts(m *labels.Matcher, stream labels.Labels) bool {
-	value := stream.Get(m.Name)
-	matches := m.Matches(value)
-	if m.Name == "host" && value == "" && m.Matches(stream.Get("pushed_from")) != matches {
-		return r.Action == Mask
-	}
-	return matches
-}
-
 // IgnoreSelectors makes all rules apply to all streams. It is for a trial, and must precede any use of the set.
 func (s *Set) IgnoreSelectors() {
 	for _, r := range s.rules {

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
 // Audit finds the rules and the overrides of a policy that match no stored stream. Such a setting is often mistyped,
@@ -49,12 +50,14 @@ func (a *Audit) Open() bool { return len(a.selectors)+len(a.tenants) > 0 }
 func (a *Audit) See(tenant string, stream labels.Labels) {
 	a.sawStream = true
 	delete(a.tenants, tenant)
-	neverMatches := func(m *labels.Matcher) bool {
-		return !m.Matches(stream.Get(m.Name)) && (a.mayLabel == nil || !a.mayLabel(tenant, stream, m))
-	}
-	for _, s := range a.policy.For(tenant).Streams {
-		if matchers, open := a.selectors[s.Selector]; open && !slices.ContainsFunc(matchers, neverMatches) {
-			delete(a.selectors, s.Selector)
+	for reading := range model.Readings(stream) {
+		neverMatches := func(m *labels.Matcher) bool {
+			return !m.Matches(reading.Get(m.Name)) && (a.mayLabel == nil || !a.mayLabel(tenant, stream, m))
+		}
+		for _, s := range a.policy.For(tenant).Streams {
+			if matchers, open := a.selectors[s.Selector]; open && !slices.ContainsFunc(matchers, neverMatches) {
+				delete(a.selectors, s.Selector)
+			}
 		}
 	}
 }

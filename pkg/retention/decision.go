@@ -12,6 +12,7 @@ import (
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
 // Never is the cutoff of chunks that are kept.
@@ -147,8 +148,19 @@ func compile(r Rules) compiledRules {
 	return c
 }
 
-// period returns the retention period of a stream.
-func (c *compiledRules) period(stream labels.Labels) int64 {
+// period returns the retention period of a stream: the longest that one of its readings has.
+func (c *compiledRules) period(stream labels.Labels) (longest int64) {
+	longest = 1
+	for reading := range model.Readings(stream) {
+		if period := c.periodOf(reading); length(period) > length(longest) {
+			longest = period
+		}
+	}
+	return longest
+}
+
+// periodOf returns the period of the rule that wins for some labels.
+func (c *compiledRules) periodOf(stream labels.Labels) int64 {
 	var best *StreamRule
 	for i := range c.Streams {
 		s := &c.Streams[i]

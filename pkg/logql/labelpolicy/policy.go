@@ -113,15 +113,17 @@ func (p *Policy) Restricts(tenant string) bool {
 	return p != nil && slices.ContainsFunc(p.rules, func(r rule) bool { return r.appliesTo(tenant) })
 }
 
-// Allows reports whether a stream of a tenant may be read.
+// Allows reports whether a stream of a tenant may be read. Each of its readings must pass.
 func (p *Policy) Allows(tenant string, stream labels.Labels) bool {
 	if p == nil {
 		return true
 	}
-	matches := func(selector []*labels.Matcher) bool { return selects(selector, tenant, stream) }
-	for i := range p.rules {
-		if r := &p.rules[i]; r.appliesTo(tenant) && !slices.ContainsFunc(r.matchers, matches) {
-			return false
+	for reading := range model.Readings(stream) {
+		matches := func(selector []*labels.Matcher) bool { return selects(selector, tenant, reading) }
+		for i := range p.rules {
+			if r := &p.rules[i]; r.appliesTo(tenant) && !slices.ContainsFunc(r.matchers, matches) {
+				return false
+			}
 		}
 	}
 	return true

@@ -110,3 +110,17 @@ func TestRestrict(t *testing.T) {
 		require.ErrorIs(t, err, tenant.ErrNoOrgID)
 	}
 }
+
+func TestPushedFileIsHiddenWhereItsReadingsDiffer(t *testing.T) {
+	pushed := labels.FromStrings("app", "shop", "pushed_from", "pay-1")
+	for selector, want := range map[string]bool{
+		`{app="shop", host!="pay-1"}`: false,
+		`{host="pay-1"}`:              false,
+		`{app="shop", host!="web-1"}`: true,
+		`{pushed_from="pay-1"}`:       true,
+	} {
+		p, err := New([]string{selector})
+		require.NoError(t, err)
+		require.Equal(t, want, p.Allows("fake", pushed), selector)
+	}
+}
