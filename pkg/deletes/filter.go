@@ -28,6 +28,16 @@ var lastPipeID atomic.Uint64
 // NewFilter compiles a part that sees only the levels that are stored. A Store also gives its filters the others.
 func NewFilter(p Part) (*Filter, error) { return newFilter(p, storedLevels) }
 
+// FiltersOf compiles the parts of a request that the store need not have. It leaves out a query that it cannot read.
+func (s *Store) FiltersOf(r *Request) (filters []*Filter) {
+	for _, p := range r.Parts {
+		if f, err := newFilter(p, s.Levels); err == nil {
+			filters = append(filters, f)
+		}
+	}
+	return filters
+}
+
 // levelRules is Store.Levels, or storedLevels.
 type levelRules = func(tenant string, q *syntax.LogQuery) pipeline.Levels
 

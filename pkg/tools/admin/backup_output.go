@@ -170,7 +170,7 @@ func writeRestored(o *cli.IO, r *backup.Restored, asJSON bool) error {
 
 // review adds the requests, and what to do about them.
 func (t *text) review(v *backup.RequestReview) {
-	list := func(requests []backup.ReviewedRequest, heading string) {
+	list := func(requests []backup.ReviewedRequest, doubt, heading string) {
 		if len(requests) > 0 {
 			fmt.Fprintf(t, "\n%s\n", heading)
 		}
@@ -178,16 +178,19 @@ func (t *text) review(v *backup.RequestReview) {
 			fmt.Fprintf(t, "  %s of tenant %s (%s), from %s to %s: %s\n",
 				r.ID, r.Tenant, r.Status, r.Start, r.End, cli.OneLine(r.Query))
 			if r.MissingFrom != "" {
-				fmt.Fprintf(t, "    It is gone from snapshot %s.\n", r.MissingFrom)
+				fmt.Fprintf(t, "    It is gone from snapshot %s.%s\n", r.MissingFrom, doubt)
 			}
 		}
 	}
-	list(v.Pending, "These delete requests are pending. They hide their lines, and the store may process them\n"+
-		"as soon as it starts. To stop one, start the store with deletion_mode: filter-only in\n"+
-		"limits_config, and run logstore delete cancel -force ID.")
-	list(v.Cancelled, "These pending delete requests are not restored, because they were probably cancelled. Their\n"+
+	const noProof = " It stays, because the lines of the later snapshots do not prove\n" +
+		"    that it was cancelled. The backup keeps its lines."
+	list(v.Pending, noProof,
+		"These delete requests are pending. They hide their lines, and the store may process them\n"+
+			"as soon as it starts. To stop one, start the store with deletion_mode: filter-only in\n"+
+			"limits_config, and run logstore delete cancel -force ID.")
+	list(v.Cancelled, "", "These pending delete requests are not restored, because they were cancelled. Their\n"+
 		"lines are visible. Recreate the requests that you still need with logstore delete create.")
-	list(v.Later, "Only later snapshots have these delete requests, so their lines were restored. Recreate the "+
+	list(v.Later, "", "Only later snapshots have these delete requests, so their lines were restored. Recreate the "+
 		"requests\n"+
 		"that you still need with logstore delete create.")
 	t.WriteString("\nDelete requests that were made after the newest snapshot are not known: create them again.\n")

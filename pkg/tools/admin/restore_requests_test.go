@@ -16,14 +16,15 @@ func TestRestoreOfPendingRequest(t *testing.T) {
 		history    []string
 		isRestored bool
 	}{
-		"still pending":         {[]string{"wait"}, true},
-		"cancelled":             {[]string{"remove"}, false},
-		"cancelled later":       {[]string{"wait", "remove", "wait"}, false},
-		"processed":             {[]string{"process"}, true},
-		"processed and removed": {[]string{"process", "remove", "wait"}, true},
-		"lost with the lines":   {[]string{"lose"}, true},
-		"lost later":            {[]string{"wait", "lose"}, true},
-		"lost after its end":    {[]string{"remove", "lose"}, false},
+		"still pending":           {[]string{"wait"}, true},
+		"cancelled":               {[]string{"remove"}, false},
+		"cancelled later":         {[]string{"wait", "remove", "wait"}, false},
+		"processed":               {[]string{"process"}, true},
+		"processed and removed":   {[]string{"process", "remove", "wait"}, true},
+		"lost with the lines":     {[]string{"lose"}, true},
+		"lost later":              {[]string{"wait", "lose"}, true},
+		"cancelled beside a loss": {[]string{"lose another day"}, false},
+		"lost after its end":      {[]string{"remove", "lose"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -40,14 +41,15 @@ func TestRestoreOfPendingRequest(t *testing.T) {
 					require.NoError(t, live.MergeEvents(t.Context(), pending.Parts, func() error { return nil }))
 				case "remove":
 					require.NoError(t, live.Cancel(t.Context(), "fake", pending.ID, true))
-				case "lose":
+				case "lose", "lose another day":
 					if missingFrom == "" {
 						require.NoError(t, live.Cancel(t.Context(), "fake", pending.ID, true))
 					}
-					require.NoError(t, r.bucket("live").Delete(t.Context(), r.keys("live", "index/index_")[0]))
+					day := map[string]string{"lose": "index/index_20818", "lose another day": "index/index_20817"}[step]
+					require.NoError(t, r.bucket("live").Delete(t.Context(), r.keys("live", day)[0]))
 					code = cli.ExitFindings
 				}
-				if later := r.backup(code, source); missingFrom == "" && (step == "remove" || step == "lose") {
+				if later := r.backup(code, source); missingFrom == "" && step != "wait" && step != "process" {
 					missingFrom = later.Name
 				}
 			}

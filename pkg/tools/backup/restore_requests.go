@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -15,8 +16,8 @@ import (
 type RequestReview struct {
 	// Pending are not fully processed in the snapshot, and are restored.
 	Pending []ReviewedRequest `json:"pending_delete_requests"`
-	// Cancelled are pending in the snapshot, too, but are not restored: a later snapshot lacks them and reports no
-	// new loss, and none before that one has them as processed.
+	// Cancelled are pending in the snapshot, too, but are not restored: a later snapshot lacks them and still has their
+	// lines (cancellation.go), and none before that one has them as processed.
 	Cancelled []ReviewedRequest `json:"cancelled_delete_requests"`
 	// Later are only in later snapshots.
 	Later []ReviewedRequest `json:"later_delete_requests"`
@@ -53,9 +54,12 @@ func (r *restoreRun) reviewRequests(ctx context.Context, restored string, later 
 		return err
 	}
 	review := RequestReview{Pending: []ReviewedRequest{}, Cancelled: []ReviewedRequest{}, Later: []ReviewedRequest{}}
+	proof := cancellations{restoreRun: r, restored: restored, staying: map[string][]*deletes.Filter{}}
 	for i := range requests {
 		if requests[i].Status() != deletes.Processed {
-			review.Pending = append(review.Pending, reviewed(&requests[i]))
+			request := reviewed(&requests[i])
+			review.Pending = append(review.Pending, request)
+			proof.staying[request.key()] = r.To.Requests.FiltersOf(&requests[i])
 		}
 	}
 
@@ -86,17 +90,18 @@ func (r *restoreRun) reviewRequests(ctx context.Context, restored string, later 
 				}
 			}
 		}
-		// A store that has lost lines since the snapshot may have lost its requests with them, or has processed one.
-		hasLostSince := slices.ContainsFunc(snap.Lost, func(lost snapshot.LostDay) bool {
-			return lost.Snapshot == restored || slices.Contains(later, lost.Snapshot)
-		})
-		review.Pending = slices.DeleteFunc(review.Pending, func(request ReviewedRequest) bool {
-			isCancelled := request.MissingFrom == name && !wasProcessed[request.key()] && !hasLostSince
+		review.Pending = slices.DeleteFunc(review.Pending, func(request ReviewedRequest) (isCancelled bool) {
+			if _, ok := snap.State[fsck.DeletesKind][request.key()]; !ok && !wasProcessed[request.key()] && err == nil {
+				isCancelled, err = proof.prove(ctx, request.key(), name)
+			}
 			if isCancelled {
 				review.Cancelled = append(review.Cancelled, request)
 			}
 			return isCancelled
 		})
+		if err != nil {
+			return fmt.Errorf("cannot tell from snapshot %s which delete requests were cancelled: %w", name, err)
+		}
 	}
 	for _, request := range review.Cancelled {
 		delete(r.snap.State[fsck.DeletesKind], request.key())
