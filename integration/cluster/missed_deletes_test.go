@@ -112,19 +112,24 @@ func TestReturningMemberBringsBackNoDeletedLine(t *testing.T) {
 // index file that was not uploaded.
 func TestOldDiskBringsBackNoDeletedLine(t *testing.T) {
 	t.Parallel()
-	restoreOldDisk(t, func(old, disk string) { require.NoError(t, os.Rename(old, disk)) })
+	restoreOldDisk(t, asMember(t), func(old, disk string) { require.NoError(t, os.Rename(old, disk)) })
+}
+
+func TestOldDiskOfASingleStoreBringsBackNoDeletedLine(t *testing.T) {
+	t.Parallel()
+	restoreOldDisk(t, nil, func(old, disk string) { require.NoError(t, exec.Command("cp", "-R", old, disk).Run()) })
 }
 
 // TestCopiedDiskBringsBackNoDeletedLine restores that disk without its file times, and with the lock as the last file.
 func TestCopiedDiskBringsBackNoDeletedLine(t *testing.T) {
 	t.Parallel()
-	restoreOldDisk(t, func(old, disk string) {
+	restoreOldDisk(t, asMember(t), func(old, disk string) {
 		require.NoError(t, exec.Command("cp", "-R", old, disk).Run())
 		require.NoError(t, os.Chtimes(filepath.Join(disk, "wal/lock"), time.Time{}, time.Now()))
 	})
 }
 
-func restoreOldDisk(t *testing.T, restore func(old, disk string)) {
+func restoreOldDisk(t *testing.T, args []string, restore func(old, disk string)) {
 	dir := t.TempDir()
 	disk, bucket := filepath.Join(dir, "disk"), filepath.Join(dir, "bucket")
 	p := harness.NewProcess(t, dir,
@@ -136,7 +141,7 @@ func restoreOldDisk(t *testing.T, restore func(old, disk string)) {
 		"-ingester.chunks-idle-period=2s",
 		"-ingester.flush-check-period=100ms",
 	)
-	p.Args = append(p.Args, asMember(t)...)
+	p.Args = append(p.Args, args...)
 	o := &orders{t: t, begin: time.Now().Add(-time.Hour)}
 	p.Start()
 	o.push(p, "secret 1", "kept 1")

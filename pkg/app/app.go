@@ -127,7 +127,7 @@ type App struct {
 	unshared *unsharedState
 	// mayMissDeletes is set until the peers are expected to send this member their new delete requests.
 	mayMissDeletes atomic.Bool
-	// deletesNote is nil in a single store, and without a write-ahead log.
+	// deletesNote is nil without a write-ahead log.
 	deletesNote *memberdir.DeletesNote
 	recovery    *memberdir.Recovery
 	// tasks run in the background for requests that do not wait for them.

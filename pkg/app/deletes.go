@@ -46,10 +46,9 @@ func (a *App) newDeletes() (err error) {
 	}
 	if a.writes() {
 		a.deletesNote = a.walDir().OpenDeletesNote(memberdir.NoteConfig{
-			Requests:  a.requests,
-			Frozen:    cfg.Frozen,
-			Clustered: a.set.Clustered,
-			Logger:    a.logger,
+			Requests: a.requests,
+			Frozen:   cfg.Frozen,
+			Logger:   a.logger,
 		})
 	}
 	return err

@@ -13,7 +13,8 @@ import (
 )
 
 // The compactor does not wait for a member for ever. A member that returns later has deleted lines in its write-ahead
-// log, its hints, and the chunks of its index files. It removes them before it serves.
+// log, its hints, and the chunks of its index files. It removes them before it serves. So does a single store whose
+// disk was set back to an old copy.
 //
 // The bucket does not say when a request was processed, and lines that were pushed after that time must stay. So each
 // member notes on its disk up to which time of creation it has kept up with the requests. The time rises when the
@@ -23,7 +24,7 @@ import (
 // An outdated note would cost lines that were pushed later. So a run that takes pushes either keeps the note up to
 // date, or removes it. No file time decides that, because a copy of the disk may have other times.
 
-// DeletesNote is that note. It is safe for concurrent use, and its exported methods do nothing on a nil note.
+// DeletesNote is that note. It is safe for concurrent use, and the methods that a store calls do nothing on nil.
 type DeletesNote struct {
 	path     string
 	requests *deletes.Store
@@ -40,13 +41,12 @@ type DeletesNote struct {
 type NoteConfig struct {
 	Requests *deletes.Store
 	// Frozen is deletes.Config.Frozen. The note is then kept only in memory.
-	Frozen    bool
-	Clustered bool
-	Logger    *slog.Logger
+	Frozen bool
+	Logger *slog.Logger
 }
 
 // OpenDeletesNote reads the note. It must be called with the lock, and before the write-ahead log is opened. It returns
-// nil without such a log, and for a single store, which processes its own requests.
+// nil without such a log.
 func (d Dir) OpenDeletesNote(cfg NoteConfig) *DeletesNote {
 	if d.WAL == "" {
 		return nil
@@ -56,10 +56,6 @@ func (d Dir) OpenDeletesNote(cfg NoteConfig) *DeletesNote {
 		requests:  cfg.Requests,
 		isFrozen:  cfg.Frozen,
 		lastWrite: time.Now(),
-	}
-	if !cfg.Clustered {
-		n.Remove()
-		return nil
 	}
 	if info, err := os.Stat(filepath.Join(d.WAL, wal.IdentityFile)); err == nil {
 		n.lastWrite = info.ModTime()
@@ -97,6 +93,14 @@ func (n *DeletesNote) Advance(upTo time.Time) {
 		}
 	}
 	n.Raise(upTo)
+}
+
+// BeforeMigration advances the note of a stopped store, so that the requests which a migration brings cost it no line.
+func (n *DeletesNote) BeforeMigration() {
+	if n.upTo.IsZero() {
+		n.begin()
+	}
+	n.Advance(time.Now())
 }
 
 // Raise raises the time of the note.

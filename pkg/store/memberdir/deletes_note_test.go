@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	ofMember = NoteConfig{Clustered: true, Logger: slog.New(slog.DiscardHandler)}
+	ofMember = NoteConfig{Logger: slog.New(slog.DiscardHandler)}
 	written  = time.Date(2026, 3, 2, 10, 0, 0, 0, time.UTC)
 )
 
@@ -41,13 +41,8 @@ func TestFormatOfTheDeletesNote(t *testing.T) {
 
 func TestRunThatDoesNotKeepTheNoteRemovesIt(t *testing.T) {
 	dir := Dir{WAL: t.TempDir()}
-	single, frozen := ofMember, ofMember
-	single.Clustered = false
+	frozen := ofMember
 	frozen.Frozen = true
-
-	dir.OpenDeletesNote(ofMember).Raise(written)
-	require.Nil(t, dir.OpenDeletesNote(single))
-	require.Zero(t, dir.OpenDeletesNote(ofMember).upTo)
 
 	dir.OpenDeletesNote(ofMember).Raise(written)
 	n := dir.OpenDeletesNote(frozen)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"log/slog"
 
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/format/schema"
@@ -132,6 +133,11 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	}
 	if deps.To, err = to.store(); err != nil {
 		return err
+	}
+	isStopped := c.cfg.Write && to.memberDir().Status(ctx, memberdir.Question{Bucket: to.Bucket}).IsStopped()
+	if isStopped && deps.To.Requests.Refresh(ctx) == nil { // The migration reports what it cannot read.
+		note := memberdir.NoteConfig{Requests: deps.To.Requests, Logger: slog.New(slog.DiscardHandler)}
+		to.memberDir().OpenDeletesNote(note).BeforeMigration()
 	}
 	var unopened []fsck.Examined
 	if c.cfg.Verify {
