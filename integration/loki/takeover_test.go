@@ -51,10 +51,14 @@ func TestFailingReplayKeepsNoNewLineOut(t *testing.T) {
 	require.Empty(t, lines)
 	require.True(t, warned)
 
+	// A backup calls its snapshot complete if this flush succeeds.
+	refusal := harness.Request(t, p, http.MethodPost, "/flush?wait=true", "", http.StatusServiceUnavailable)
+	require.Contains(t, refusal, "of Loki is not yet replayed")
+
 	// A request that finished now would miss the lines of a replay that has already begun.
 	isProcessed := deleteOldLines(t, p, `{app="a0"}`)
 	harness.Eventually(t, time.Minute, "the request waits for the replay", func() bool {
-		return strings.Count(p.Log(), "of Loki is not yet replayed") > 1
+		return strings.Contains(p.Log(), "before processing delete requests")
 	})
 	require.False(t, isProcessed())
 

@@ -26,6 +26,9 @@ func (a *App) flush() (wait func(context.Context) error) {
 				a.compactor.MergeRequests(ctx)
 			}
 		}
+		if err == nil && a.writes() {
+			err = a.recovery.LokiWALsReplayed() // The caller takes success to mean that the bucket has all lines.
+		}
 		done <- err
 	})
 
