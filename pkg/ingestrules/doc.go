@@ -13,7 +13,7 @@
 // Line filters and the searches for literals run over many lines at a time (screen.go).
 //
 // A mask has three steps. First the detectors (card.go, email.go, bearer.go) find spans in the text without its escapes
-// (decoder.go, escapes.go), and the expression (expression.go) finds spans in the text as it was sent. The spans are
+// (internal/escapes), and the expression (expression.go) in the text as sent and as decoded (decoded.go). The spans are
 // merged and, in JSON, fitted to its tokens (json.go, numbers.go). Then a new text is written: the bytes of a push are
 // never changed, since the entries of an OTLP push share them. Entries that masks have made equal get different
 // timestamps, because the store keeps only one of equal entries (collisions.go).

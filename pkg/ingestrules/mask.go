@@ -68,15 +68,10 @@ type masker struct {
 	finders []finder
 	// expression is nil if the rule has none.
 	expression *expression
-	// decodes is set if some finder reads the plain text.
-	decodes bool
 }
 
 // findsNothing reports whether a verdict rules out all finders.
-func (m *masker) findsNothing(v verdict) bool {
-	all := verdict(1<<len(m.finders) - 1)
-	return v == all|hasNoEscapes || v == all && !m.decodes
-}
+func (m *masker) findsNothing(v verdict) bool { return v == verdict(1<<len(m.finders)-1)|hasNoEscapes }
 
 // scratch is the memory that a masker reuses from text to text.
 type scratch struct {
@@ -122,22 +117,27 @@ func (buf *scratch) replace(text []byte, spans []span) (masked []byte, replaced 
 func (m *masker) find(spans []span, text []byte, known verdict, dec *decoder) []span {
 	var plain []byte
 	var escaped bool
-	if m.decodes && known&hasNoEscapes == 0 {
-		plain, escaped = dec.decode(text)
+	if known&hasNoEscapes == 0 {
+		plain, escaped = dec.Decode(text)
 	}
 
+	var first int
 	for i := range m.finders {
 		f := &m.finders[i]
-		if known&(1<<i) == 0 && (f.readsSent || !escaped) {
+		if first = len(spans); known&(1<<i) == 0 && (f.readsSent || !escaped) {
 			spans = f.search(spans, text)
 		}
 		if f.readsPlain && escaped {
 			first := len(spans)
 			spans = f.search(spans, plain)
 			for j, s := range spans[first:] {
-				spans[first+j] = span{start: dec.sentPosition(s.start), end: dec.sentPosition(s.end)}
+				spans[first+j] = span{start: dec.SentPosition(s.start), end: dec.SentPosition(s.end)}
 			}
 		}
+	}
+	// The finder of the expression is the last one.
+	if x := m.expression; x != nil && escaped && dec.MayHave(func(b []byte) bool { return x.guard.MayMatchLine(b) }) {
+		spans = append(spans[:first], x.withDecoded(spans[first:], text, dec.layers[:])...)
 	}
 	return spans
 }

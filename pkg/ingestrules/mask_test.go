@@ -145,16 +145,19 @@ func TestJSONStaysValid(t *testing.T) {
 // plainMask masks a text without the fast paths: without guards, and with a search for cards at each byte.
 func plainMask(text []byte, re *regexp.Regexp) string {
 	var dec decoder
-	plain, _ := dec.decode(text)
+	plain, _ := dec.Decode(text)
 	spans := findCardsIn(nil, text, 0, len(text))
 	for _, s := range findBearerTokens(findEmails(findCardsIn(nil, plain, 0, len(plain)), plain), plain) {
-		spans = append(spans, span{start: dec.sentPosition(s.start), end: dec.sentPosition(s.end)})
+		spans = append(spans, span{start: dec.SentPosition(s.start), end: dec.SentPosition(s.end)})
 	}
+	var sent []span
 	for _, match := range re.FindAllSubmatchIndex(text, -1) {
 		if s := secretOf(match, 0); s.start < s.end {
-			spans = append(spans, s)
+			sent = append(sent, s)
 		}
 	}
+	unguarded := expression{re: re, guard: mustGuard("")}
+	spans = append(spans, unguarded.withDecoded(sent, text, dec.layers[:])...)
 	masked, _ := replace(&document{text: text}, &dec, merge(spans))
 	return string(masked)
 }

@@ -20,9 +20,9 @@ func quoteFor(doc *document, dec *decoder, s span) string {
 		return ""
 	}
 
-	plain, _ := dec.decode(doc.text)
-	start, startsWhole := dec.plainPosition(s.start)
-	end, endsWhole := dec.plainPosition(s.end)
+	plain, _ := dec.Decode(doc.text)
+	start, startsWhole := dec.PlainPosition(s.start)
+	end, endsWhole := dec.PlainPosition(s.end)
 	after := bytes.TrimLeft(plain[end:], jsonBlanks)
 	if !startsWhole || !endsWhole || len(after) == 0 || strings.IndexByte(",}]", after[0]) < 0 {
 		return ""
@@ -31,7 +31,7 @@ func quoteFor(doc *document, dec *decoder, s span) string {
 	from := max(0, start-maxKeyDistance)
 	key := keyBefore(stringOf(plain[from:start]))
 	name := strings.TrimRight(key, `"`) // CSV doubles its quotes.
-	quote := stringOf(doc.text[dec.sentPosition(from+len(name)):dec.sentPosition(from+len(key))])
+	quote := stringOf(doc.text[dec.SentPosition(from+len(name)):dec.SentPosition(from+len(key))])
 
 	// In valid JSON, a quote that is not escaped begins the string that has the number, as in ":1,".
 	if closing, _ := jsonscan.StringEnd(bytesOf(quote), 0); closing >= 0 && doc.valid() {

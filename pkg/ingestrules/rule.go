@@ -201,7 +201,7 @@ func (r *rule) compileAction(check func(key string, err error)) {
 }
 
 func (r *rule) compileMasker(check func(key string, err error)) {
-	r.masker = &masker{decodes: len(r.Detect) > 0}
+	r.masker = &masker{}
 	known := strings.Join(slices.Sorted(maps.Keys(detectors)), ", ")
 	if len(r.Detect) == 0 && r.Regex == nil {
 		check("action", fmt.Errorf("the rule does not say what to mask: add detect: [%s], or regex", known))

@@ -3,6 +3,7 @@ package ingestrules
 import (
 	"slices"
 
+	"logstore/internal/escapes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/push/wire"
@@ -104,10 +105,6 @@ func (s *screen) judge(rules []boundRule) {
 				mark(f.guard, 0, 1<<bit)
 			}
 		}
-		if !r.masker.decodes {
-			continue
-		}
-
 		if !scanned {
 			s.findUnescaped()
 			scanned = true
@@ -120,11 +117,11 @@ func (s *screen) judge(rules []boundRule) {
 
 func (s *screen) findUnescaped() {
 	s.unescaped = s.unescaped[:0]
-	scanner := escapeScanner{text: s.batch.Buf}
+	scanner := escapes.Scanner{Text: s.batch.Buf}
 	next := -1
 	for line, start := range s.batch.Start {
 		if next < int(start) {
-			next, _ = scanner.next(int(start))
+			next = scanner.Next(int(start))
 		}
 		if next >= int(s.batch.End[line]) {
 			s.unescaped = append(s.unescaped, line)

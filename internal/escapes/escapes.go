@@ -1,15 +1,18 @@
-package ingestrules
+package escapes
 
 import (
 	"bytes"
 	"html"
 	"strings"
 	"unicode/utf8"
+	"unsafe"
 )
 
 const (
-	// introducers are the bytes with which escapes begin.
-	introducers = "\\%#&\x1b"
+	// introducers are the bytes with which escapes begin. Colours, and then backslashes, are usually the outer layers.
+	introducers = "\x1b\\%#&"
+	// colour is the introducer of colours.
+	colour = '\x1b'
 	// maxEscape bounds the length of an escape.
 	maxEscape = 48
 )
@@ -48,7 +51,7 @@ func readEscape(text []byte) escape {
 		}
 	case '&':
 		return readEntity(text)
-	case '\x1b': // A colour separates words, as a space does.
+	case colour: // A colour separates words, as a space does.
 		rest := bytes.TrimLeft(text[2:], "0123456789;")
 		if text[1] == '[' && len(rest) > 0 && (rest[0] == 'm' || rest[0] == 'K') {
 			return escape{width: len(text) - len(rest) + 1, code: ' '}
@@ -105,7 +108,7 @@ func readEntity(text []byte) escape {
 		return escape{}
 	}
 
-	plain := html.UnescapeString(stringOf(text[:end+1]))
+	plain := html.UnescapeString(unsafe.String(&text[0], end+1))
 	c, size := utf8.DecodeRuneInString(plain)
 	if size < len(plain) {
 		return escape{}
@@ -113,34 +116,44 @@ func readEntity(text []byte) escape {
 	return escape{width: end + 1, code: c}
 }
 
-// escapeScanner finds the escapes of a text. It searches for each introducer by itself, which is several times faster
+func isAlphanumeric(c byte) bool { return '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z' }
+
+// Begins reports whether a text begins with an escape other than a colour.
+func Begins(text []byte) bool { return readEscape(text).width > 0 && text[0] != colour }
+
+// Scanner finds the escapes of a text. It searches for each introducer by itself, which is several times faster
 // than a loop over the bytes.
-type escapeScanner struct {
-	text []byte
+type Scanner struct {
+	Text []byte
 	// after has, for each introducer, the position after its next occurrence. The end of the text counts as one.
 	after [len(introducers)]int
 }
 
-// next returns the first escape from a position on, and its position, or the end of the text. Each call must begin
-// after the result of the last call.
-func (s *escapeScanner) next(from int) (int, escape) {
+// Next returns the position of the first escape from a position on, or the end of the text. Each call must begin after
+// the result of the last call.
+func (s *Scanner) Next(from int) int {
+	at, _ := s.next(from)
+	return at
+}
+
+func (s *Scanner) next(from int) (int, escape) {
 	for {
-		at := len(s.text)
+		at := len(s.Text)
 		for i := range s.after {
 			if s.after[i] <= from {
-				n := bytes.IndexByte(s.text[from:], introducers[i])
+				n := bytes.IndexByte(s.Text[from:], introducers[i])
 				if n < 0 {
-					n = len(s.text) - from
+					n = len(s.Text) - from
 				}
 				s.after[i] = from + n + 1
 			}
 			at = min(at, s.after[i]-1)
 		}
-		if at == len(s.text) {
+		if at == len(s.Text) {
 			return at, escape{}
 		}
 
-		if e := readEscape(s.text[at:]); e.width > 0 {
+		if e := readEscape(s.Text[at:]); e.width > 0 {
 			return at, e
 		}
 		from = at + 1
