@@ -31,6 +31,8 @@ type entryFilter struct {
 	anyValue bool
 	// readsCarriers is set if the metadata of isFromCarrier counts after all (search_rule.go).
 	readsCarriers bool
+	// addresses are the words, if these are addresses (search_addresses.go).
+	addresses []string
 	// clue is set for the words of a search. inAttributes is its probe for metadata.
 	clue         *clue
 	inAttributes skipindex.Probe
@@ -53,9 +55,7 @@ func newWordFilter(words []searchexpr.Word, areIDs bool) (*entryFilter, error) {
 					}
 				}
 			}
-			f.verbatim = f.verbatim && !slices.ContainsFunc(raw(piece), func(c byte) bool {
-				return !skipindex.IsVerbatimByte(c)
-			})
+			f.verbatim = f.verbatim && !slices.ContainsFunc(raw(piece), mayBeEscapedByte)
 		}
 		f.clue.probes = append(f.clue.probes, probe)
 		f.clue.required = append(f.clue.required, longest)
@@ -73,6 +73,8 @@ func newWordFilter(words []searchexpr.Word, areIDs bool) (*entryFilter, error) {
 	f.text, err = linematch.NewFilter(stage)
 	return f, err
 }
+
+func mayBeEscapedByte(c byte) bool { return !skipindex.IsVerbatimByte(c) }
 
 // foldsBeyondASCII is true for k and s, which also match the Kelvin sign and the long s.
 func foldsBeyondASCII(letter rune) bool { return strings.ContainsRune("kKsS", letter) }

@@ -70,6 +70,8 @@ func newClause(search *syntax.Search) (*clause, error) {
 func compileNode(n *searchexpr.Node) (c *clause, err error) {
 	c = &clause{not: n.Not, or: n.Or, children: make([]*clause, len(n.Children))}
 	switch {
+	case n.Addresses:
+		c.words, err = newAddressFilter(n.Words)
 	case n.Words != nil:
 		c.words, err = newWordFilter(n.Words, n.IDs)
 	case n.Term != nil:

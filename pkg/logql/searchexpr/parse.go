@@ -308,5 +308,6 @@ func anyOf(list []*Node) *Node {
 
 func mergeable(a, b *Node) bool {
 	sameName := a.Term != nil && b.Term != nil && a.Term.Name == b.Term.Name && !a.Term.Found && !b.Term.Found
-	return !a.Not && !b.Not && !a.IDs && !b.IDs && (sameName || a.Words != nil && b.Words != nil)
+	areLikeWords := a.Words != nil && b.Words != nil && a.Addresses == b.Addresses
+	return !a.Not && !b.Not && !a.IDs && !b.IDs && (sameName || areLikeWords)
 }

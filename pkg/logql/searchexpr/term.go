@@ -65,7 +65,7 @@ func (p *parser) text() *Node {
 				p.fail(from, "the phrase is empty", "")
 			}
 			p.remarkOnPhrase(Span{from, p.pos}, text)
-			return &Node{Words: []Word{{text}}}
+			return &Node{Words: []Word{{text}}, Addresses: isAddress(text)}
 		}
 	}
 
@@ -76,7 +76,7 @@ func (p *parser) text() *Node {
 	if len(pieces) == 0 {
 		return &Node{}
 	}
-	return &Node{Words: []Word{pieces}}
+	return &Node{Words: []Word{pieces}, Addresses: isAddress(word)}
 }
 
 // word reads up to white space, or to a parenthesis that closes a group.

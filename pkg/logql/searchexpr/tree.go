@@ -51,9 +51,11 @@ type Node struct {
 	// Or is set if one of the children suffices.
 	Or       bool
 	Children []*Node
-	// Words are alternatives. With IDs they are the values of a subsearch, which linematch.ContainsID looks for.
+	// Words are alternatives. With IDs they are the values of a subsearch, which linematch.ContainsID looks for. With
+	// Addresses they are mail or IPv4 addresses, which do not match inside longer ones.
 	Words     []Word
 	IDs       bool
+	Addresses bool
 	Term      *Term
 	Subsearch *Subsearch
 }

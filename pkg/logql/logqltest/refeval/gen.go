@@ -98,6 +98,9 @@ func (r Random) value(name string) string {
 	case "trace":
 		return r.of("t1", "t2", "0af7651916cd43dd", "")
 	}
+	if r.searches && r.IntN(4) == 0 {
+		return r.addressText()
+	}
 	return r.of("timeout", "three", "disk full", "ok", `say "hi"`, "a=b", "10.0.0.1 level=error", "grün", "gr\ufffdn")
 }
 

@@ -40,6 +40,9 @@ func (r Random) search(depth int) string {
 func (r Random) searchTerm() string {
 	switch name := r.name(); r.IntN(8) {
 	case 0, 1, 2:
+		if r.IntN(4) == 0 {
+			return r.addressWord()
+		}
 		return r.of("error", "TIMEOUT", "three", `"disk full"`, "10.0.0.1", "GRÜN", "t1", "zzz", "acc*ted", "7")
 	case 3, 4:
 		return "level" + r.of(":error", ":error", ":warn", ":info", ":(error OR warn)",

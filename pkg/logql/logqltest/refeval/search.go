@@ -24,7 +24,7 @@ func (l *Line) matchesAll(nodes []*searchexpr.Node) bool {
 func (l *Line) matches(n *searchexpr.Node) bool {
 	switch {
 	case n.Words != nil:
-		return slices.ContainsFunc(n.Words, func(w searchexpr.Word) bool { return l.hasWord(w, n.IDs) }) != n.Not
+		return slices.ContainsFunc(n.Words, func(w searchexpr.Word) bool { return l.hasWord(w, n) }) != n.Not
 	case n.Term != nil:
 		return l.hasTerm(n.Term) != n.Not
 	case n.Or:
@@ -34,7 +34,7 @@ func (l *Line) matches(n *searchexpr.Node) bool {
 }
 
 // hasWord looks at the line, at the line without its escapes, and at the values of attributes.
-func (l *Line) hasWord(word searchexpr.Word, isID bool) bool {
+func (l *Line) hasWord(word searchexpr.Word, n *searchexpr.Node) bool {
 	texts := []string{l.Text, string(logline.AppendDecoded(nil, []byte(l.Text)))}
 	for _, pair := range l.entry.Metadata {
 		isOutput := slices.Contains([]string{"stream", "log_iostream", "log.iostream"}, pair.Name) &&
@@ -43,7 +43,10 @@ func (l *Line) hasWord(word searchexpr.Word, isID bool) bool {
 			texts = append(texts, pair.Value)
 		}
 	}
-	expr := "(?i)" + word.Regexp()
+	if n.Addresses {
+		return slices.ContainsFunc(texts, func(text string) bool { return hasWholeAddress(text, word[0]) })
+	}
+	expr, isID := "(?i)"+word.Regexp(), n.IDs
 	if isID {
 		expr = word.Regexp() + `([^[:alnum:]]|$)`
 	}
