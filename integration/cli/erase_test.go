@@ -171,6 +171,20 @@ func TestDeletionBySearchExplainsItself(t *testing.T) {
 		require.Contains(t, harness.Request(t, p, http.MethodPost, path, "", http.StatusBadRequest), "either one")
 	}
 	require.JSONEq(t, "[]", harness.Request(t, p, http.MethodGet, "/loki/api/v1/delete", "", http.StatusOK))
+
+	const lines = `{"level":"info","mdc":{"user_id":42}}` + "\nuser_id=42\n"
+	require.Zero(t, sh.runIn(lines, "push", "-label", "app=shop").code)
+	const wider = "(user_id:42 OR mdc.user_id:42)"
+	for _, dryRun := range []string{"-dry-run=true", "-dry-run=false"} {
+		left := sh.run("delete", "create", "-since=365d", dryRun, "-search", "user_id:42")
+		require.Equal(t, 3, left.code, left.stderr)
+		require.Regexp(t, `Would delete 1 line|^[0-9a-f]{8}\n$`, left.stdout)
+		require.Contains(t, left.stderr, "(mdc.user_id) are left: 1.")
+		require.Contains(t, left.stderr, wider)
+		require.NotContains(t, left.stderr, "value alone")
+	}
+	sh.ok("delete", "create", "-since=365d", "-search", wider)
+	require.Empty(t, harness.QueryAll(t, p.URL, `{app="shop"}`, time.Now().Add(-time.Hour), time.Now()))
 }
 
 func TestContextOfAStreamWithOnlyTheLabelRetention(t *testing.T) {

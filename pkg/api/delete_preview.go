@@ -6,6 +6,7 @@ import (
 
 	"logstore/pkg/analysis/search"
 	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
 // pathDeletePreview is a route of its own, not a parameter of the route that creates requests. Loki and earlier
@@ -19,6 +20,7 @@ type deletePreview struct {
 	SparedLines    int64           `json:"spared_lines"`
 	Examples       []deleteExample `json:"examples"`
 	Warnings       []string        `json:"warnings,omitempty"`
+	Left           *search.Left    `json:"left,omitempty"`
 	*search.Advice                 // nil for a query
 }
 
@@ -64,7 +66,11 @@ func (a *API) previewDelete(w http.ResponseWriter, r *http.Request, id string) e
 	if searched != nil {
 		out.Advice = searched.NewAdvice()
 		span := model.Interval{Start: draft.First, End: draft.Last + 1}
-		searched.Advise(r.Context(), a.deps.Querier, span, out.Advice)
+		ctx := querier.WithDeletionQueries(r.Context())
+		if out.Left = searched.Left(ctx, a.deps.Querier, span); out.Left != nil {
+			out.Notes = append(out.Notes, out.Left.Note)
+		}
+		searched.Advise(ctx, a.deps.Querier, span, out.Advice)
 	}
 	return writeJSON(w, http.StatusOK, out)
 }

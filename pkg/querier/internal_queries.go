@@ -18,6 +18,8 @@ type internalQueries struct {
 	pipeline *syntax.LogQuery
 	// ofPipes is set for the queries of BeginPipes.
 	ofPipes bool
+	// ofDeletion is set for the queries of WithDeletionQueries.
+	ofDeletion bool
 }
 
 // WithInternalQueries returns a context for the queries that the store writes for itself to answer a request, such as
@@ -35,6 +37,12 @@ func WithInternalQueries(ctx context.Context, subject string) context.Context {
 		internal = internalQueries{text: subject, pipeline: query}
 	}
 	return context.WithValue(ctx, internalKey{}, internal)
+}
+
+// WithDeletionQueries returns a context for the internal queries about a delete request. Like the request, they are not
+// bound by max_query_length.
+func WithDeletionQueries(ctx context.Context) context.Context {
+	return context.WithValue(ctx, internalKey{}, internalQueries{ofDeletion: true})
 }
 
 // BeginPipes returns a context for the queries that the pipes of a search stand for, and the most lines that the result
@@ -56,12 +64,15 @@ func (q *Querier) BeginPipes(ctx context.Context, lines engine.Query) (_ context
 // limitsOf returns the limits that bind a query of the tenants. leastLength is engine.Query.LeastLength.
 func (q *Querier) limitsOf(ctx context.Context, ids []string, leastLength time.Duration) *limits.Limits {
 	lim := q.strictest(ids)
-	if ctx.Value(internalKey{}) == nil {
+	internal, ok := ctx.Value(internalKey{}).(internalQueries)
+	if !ok {
 		return lim
 	}
 
 	lifted := *lim
-	if lim.MaxQueryLength > 0 {
+	if internal.ofDeletion {
+		lifted.MaxQueryLength = 0
+	} else if lim.MaxQueryLength > 0 {
 		lifted.MaxQueryLength = max(lim.MaxQueryLength, leastLength)
 	}
 	lifted.MaxQueryRange = internalRange(&lifted)

@@ -31,8 +31,7 @@ func (q *Querier) ask(ctx context.Context, kind string, r *LabelRequest, fn func
 	if err != nil {
 		return err
 	}
-	lim := q.strictest(ids)
-	if err := checkLength(r.Interval, r.slack, lim, q.now()); err != nil || r.Interval.Empty() {
+	if err := checkLength(r.Interval, r.slack, q.limitsOf(ctx, ids, 0), q.now()); err != nil || r.Interval.Empty() {
 		return err
 	}
 	if len(ids) == 1 {

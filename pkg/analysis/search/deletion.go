@@ -48,7 +48,7 @@ func ParseForDeletion(text string) (*Query, error) {
 		noCounts := labels.MustNewMatcher(labels.MatchEqual, model.AggregatedMetricLabel, "")
 		lines.Matchers = append(lines.Matchers, noCounts)
 	}
-	q.logQL = lines.String()
+	q.logQL, q.deletes = lines.String(), true
 	return q, nil
 }
 

@@ -239,8 +239,12 @@ func (c *check) checkAsText() {
 		c.suggest(whole, searchexpr.Phrase(text))
 		return
 	}
-	c.note("Some lines contain %s with the value %s, but not in a field of exactly that name. "+
-		"Search for the value alone to match them.", c.name(), searchexpr.Quote(value))
+	advice := " Search for the value alone to match them."
+	if c.parsed.deletes {
+		advice = "" // The value alone would take the lines of others, too.
+	}
+	c.note("Some lines contain %s with the value %s, but not in a field of exactly that name.%s",
+		c.name(), searchexpr.Quote(value), advice)
 }
 
 // checkLooseMatch looks for the values that the full-text search of other products matches: the text in another case,

@@ -20,6 +20,8 @@ type Query struct {
 	lists map[*searchexpr.Subsearch]string
 	// zone is where days begin and times are shown.
 	zone Zone
+	// deletes is set by ParseForDeletion.
+	deletes bool
 }
 
 // call begins a metric query, which has a selector or is a constant.

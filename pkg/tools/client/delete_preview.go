@@ -16,6 +16,10 @@ type DeletePreview struct {
 	// Notes and Suggestions are those of a search.
 	Notes       []string `json:"notes"`
 	Suggestions []string `json:"suggestions"`
+	// Left has a note, which is one of Notes, if a search leaves lines that have its value under a longer name.
+	Left struct {
+		Note string `json:"note"`
+	} `json:"left"`
 }
 
 // DeleteExample is a line that a delete request would select.

@@ -74,6 +74,7 @@ deleted. To delete such lines, select them with a filter on __error__.
 
 With -search, QUERY is a search, and the request deletes the lines that "logstore search" finds in the time range. It
 cannot have pipes, subsearches or a term on duration. Let it finish before an upgrade, a rollback or a move to Loki.
+The exit code is 3, also of a dry run, if lines are left that have a term's value under a longer name, such as mdc.user.
 
   logstore delete create -dry-run -since=30d -search 'user:42'
   logstore delete create -dry-run -since=24h '{app="web"} | json | customer=42'
@@ -108,8 +109,10 @@ cannot have pipes, subsearches or a term on duration. Let it finish before an up
 			if err != nil || id == "" {
 				return explainDelete(err)
 			}
-			_, err = fmt.Fprintln(io.Stdout, id)
-			return err
+			if _, err = fmt.Fprintln(io.Stdout, id); err != nil || !lines.IsSearch {
+				return err
+			}
+			return reportLeft(ctx, io, cl, lines, span)
 		}),
 	}
 }

@@ -40,12 +40,29 @@ func previewDelete(
 
 	_, err = fmt.Fprint(io.Stdout, describeDeletion(&preview, span))
 	for _, note := range preview.Notes {
-		io.Notef("%s", note)
+		if note != preview.Left.Note {
+			io.Notef("%s", note)
+		}
 	}
 	for _, suggestion := range preview.Suggestions {
 		io.Notef("did you mean: -search %s", shellQuoted(suggestion))
 	}
-	return err
+	return cli.Findings(err, len(preview.Left.Note), "%s", preview.Left.Note)
+}
+
+// reportLeft returns the lines that a new request with a search has left as a finding.
+func reportLeft(
+	ctx context.Context, io *cli.IO, cl *client.Client, lines client.DeletedLines, span client.TimeRange,
+) error {
+	preview, err := cl.PreviewDelete(ctx, lines, span, 0)
+	if err != nil {
+		preview.Left.Note = fmt.Sprintf("the request is created, but the lines that it leaves are not counted: %v", err)
+	}
+	if refused, ok := errors.AsType[*client.StatusError](err); ok && refused.Status == http.StatusForbidden {
+		io.Notef("%s", preview.Left.Note) // A user may have the right to delete, but not to read.
+		return nil
+	}
+	return cli.Findings(nil, len(preview.Left.Note), "%s", preview.Left.Note)
 }
 
 func describeDeletion(preview *client.DeletePreview, span client.TimeRange) string {
