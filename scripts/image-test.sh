@@ -57,6 +57,24 @@ use logstore:classic -config.file=/local.yaml
 use logstore:classic -config.file=/etc/loki/local-config.yaml
 use logstore:classic
 
+# The Docker commands of the README, in their order and on one volume: without a configuration, with it, and without.
+awk '/^```yaml/ { copy = 1; next } copy && /^```/ { exit } copy' README.md >"$work/logstore.yaml"
+chmod 644 "$work/logstore.yaml"
+on_volume() {
+	docker run -d --name store --network none -v logs:/data -v "$work/logstore.yaml:/etc/logstore.yaml:ro" \
+		logstore:classic "$@" >/dev/null
+	try ready
+	starts=$((starts + 1))
+	date "+%F %T ERROR card refused start=$starts" | in_store push -q -input=log -label app=shop
+	[[ $(in_store query -q refused | grep -c 'card refused') == "$starts" ]] || fail "start $starts hides lines"
+	docker stop -t 60 store >/dev/null
+	docker rm store >/dev/null
+}
+starts=0
+on_volume
+on_volume -config.file=/etc/logstore.yaml -server.http-listen-address=0.0.0.0
+on_volume
+
 # The context of a release has the files that .goreleaser.yaml names, and the binaries.
 install -D "$binary" "$work/release/linux/$arch/logstore"
 sed -n 's/^ *extra_files: \[\(.*\)\]/\1/p' .goreleaser.yaml | tr -d , | xargs cp --parents -t "$work/release"

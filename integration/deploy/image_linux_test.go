@@ -196,12 +196,16 @@ func TestImageRunsAsAnyUser(t *testing.T) {
 	out, err := push.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	im.await(user, 0, "card refused", nil, "query", "-q", "refused")
-	require.EqualValues(t, 0o700, mode("data/data"))
+	require.EqualValues(t, 0o700, mode("data/wal"))
 	kill()
 	im.await(user, 1, "does not answer", nil, "health")
 
 	// The image's own user closes /data to others when it keeps its files there.
-	require.NoError(t, os.RemoveAll(filepath.Join(im.root, "data/data")))
+	files, err := filepath.Glob(filepath.Join(im.root, "data/*"))
+	require.NoError(t, err)
+	for _, file := range files {
+		require.NoError(t, os.RemoveAll(file))
+	}
 	im.start(imageUser, nil)
 	im.await(imageUser, 0, "ready", nil, "health")
 	require.EqualValues(t, 0o700, mode("data"))

@@ -58,3 +58,33 @@ func TestImageReplaysTheDefaultLogOfLoki(t *testing.T) {
 		require.DirExists(t, filepath.Join(own, "data"))
 	}
 }
+
+func TestImageKeepsItsLinesWithAnArgument(t *testing.T) {
+	t.Parallel()
+	im := newImage(t)
+	im.write("store.yaml", "auth_enabled: false")
+	im.write("app.log", "card refused\n")
+	kill := im.start(imageUser, nil)
+	im.await(imageUser, 0, "", nil, "push", "/app.log")
+	for _, args := range [][]string{{"-config.file=/store.yaml"}, {"-log.level=warn"}, nil} {
+		kill()
+		im.await(imageUser, 1, "does not answer", nil, "health")
+		kill = im.start(imageUser, nil, args...)
+		im.await(imageUser, 0, "card refused", nil, "query", "-q", "refused")
+	}
+	im.await(imageUser, 0, "", nil, "check", "-config.file=/store.yaml")
+	require.NoDirExists(t, filepath.Join(im.root, "data/data"))
+}
+
+// A new volume at the default prefix is empty, but the directory around it may not outlast the container.
+func TestImageUsesAVolumeAtTheDefaultPrefix(t *testing.T) {
+	t.Parallel()
+	im := newImage(t)
+	dir := filepath.Join(im.root, "data/data")
+	out, err := exec.Command("nsenter", "-t", strconv.Itoa(im.holder), "-m",
+		"sh", "-c", `install -d -o 10001 "$0" && mount --bind "$0" "$0"`, dir).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	im.start(imageUser, nil, "-log.level=warn")
+	im.await(imageUser, 0, "ready", nil, "health")
+	require.DirExists(t, filepath.Join(dir, "wal"))
+}

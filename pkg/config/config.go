@@ -51,6 +51,7 @@ type Config struct {
 	legacy                legacyStores
 	tableManagerRetention time.Duration
 	choseLoopback         bool
+	choseImagePrefix      bool
 }
 
 // ChoseLoopback reports whether the store listens on loopback by default, and not because an address was set.

@@ -115,7 +115,7 @@ func (d deriver) directories() {
 	in := func(name string) string { return filepath.Join(c.Common.PathPrefix, name) }
 	const prefix = "common.path_prefix"
 	active, cache, rules := "index", "index-cache", "rules"
-	if d.isSet(prefix) {
+	if d.isSet(prefix) || c.choseImagePrefix {
 		active, cache = "boltdb-shipper-active", "boltdb-shipper-cache"
 	}
 	derive(d, "ingester.wal.dir", &c.Ingester.WAL.Dir, prefix, in(memberdir.DefaultWAL))

@@ -95,6 +95,7 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 	}
 	derived := newDeriver(&c)
 	d.mergeSidecar(&c)
+	derived.chooseImagePrefix(d.texts)
 	derived.run()
 	derived.chooseLoopback()
 	ignoredBlocks := derived.chooseBlocks()
@@ -110,7 +111,7 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 	slices.Sort(d.noEffect)
 	s.Config = &c
 	s.NoEffect = slices.Compact(d.noEffect)
-	s.Warnings = append(c.warnings(derived.isSet), ignoredBlocks...)
+	s.Warnings = slices.Concat(c.warnings(derived.isSet), ignoredBlocks, c.otherImageStore())
 	if w := c.orphanedPeriods(); w != "" {
 		s.Warnings = append(s.Warnings, w)
 	}
