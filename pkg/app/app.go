@@ -90,6 +90,9 @@ type App struct {
 	store   *store.Store
 	// requests are the delete requests that queries obey. deletes is the same store, or nil without retention.
 	requests, deletes *deletes.Store
+	// currentBuckets have the index and the chunks of the period in which the process has started. A later period does
+	// not count for readiness, because it would make all members unready at once.
+	currentBuckets []objstore.Bucket
 	// hidden counts the lines that delete requests hide.
 	hidden      *querier.DeletePreview
 	compactor   *compactor.Compactor
@@ -375,6 +378,11 @@ func (a *App) ready() error {
 	if a.states.All()["server"] == "Stopping" {
 		return errors.New("Application is stopping")
 	}
+	for _, b := range a.currentBuckets {
+		if err := objstore.Misconfigured(b); err != nil {
+			return fmt.Errorf("Object store not ready: %w", err)
+		}
+	}
 	if err := a.ring.Ready(); err != nil && !a.writes() {
 		return fmt.Errorf("Member not ready: %w", err)
 	}
@@ -414,11 +422,15 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("ingest rules", server.IfAny(a.ingestRules != nil, a.runIngestRules))
 	parts.Start("caches", a.caches.run)
 	a.startState(ctx)
+	for _, b := range a.currentBuckets {
+		a.tasks.Go(func(ctx context.Context) { objstore.Confirm(ctx, b) })
+	}
 	a.ledger.Register(ctx, a.writes() && a.recovery.HasLocalLines())
 	parts.Start("ring", a.ring.Run)
 	parts.Start("peers", a.runPeers)
 	a.readDeletes(ctx)
 	if a.applyMissedDeletes(ctx) != nil { // The process stops, and must neither upload nor hand over its lines.
+		a.tasks.End()
 		stopped := parts.Stop("ring", "peers", "caches", "ingest rules", "limits", "disk", "tracing")
 		return errors.Join(stopped, srv.Close(), calls.Close(), a.unlock())
 	}

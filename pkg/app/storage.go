@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"time"
 
 	"logstore/pkg/cache"
 	"logstore/pkg/compactor/leader"
@@ -32,6 +33,8 @@ func (a *App) newStorage() error {
 	if err != nil {
 		return err
 	}
+	now := a.periods.At(time.Now().UnixMilli())
+	a.currentBuckets = []objstore.Bucket{index[now], chunks[a.periods[now].ObjectStore].Bucket}
 	if a.state, err = a.buckets.State(); err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@
 //   - Sharded distributes the objects over several buckets.
 //   - Retried retries requests that failed for a temporary reason, with exponential backoff.
 //   - Hedged sends hedged requests: a slow read is sent a second time.
-//   - Metered counts and times requests, and limits how many run at a time.
+//   - Metered counts and times requests, and limits how many run at a time. Misconfigured reads what it has seen.
 //   - FailWhenUnavailable ends requests to an unresponsive store after the timeout that their context has for that.
 //
 // A store can fail in two ways. One that throttles or answers with server errors is busy (IsBusy): it will serve the

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -34,15 +35,20 @@ func Metered(b Bucket, kind StoreKind, limit int, reg prometheus.Registerer) Buc
 		metrics: newRequestMetrics(reg, kind),
 		prefix:  kind.OperationPrefix,
 	}
-	return &middleware{inner: pagerOf(b), call: m.call}
+	m.middleware = &middleware{inner: pagerOf(b), call: m.call}
+	return m
 }
 
 type meter struct {
+	*middleware
 	name    string
 	limit   int
 	places  *semaphore.Weighted
 	metrics *requestMetrics
 	prefix  string
+	// hasSucceeded and refusal are the state of Misconfigured.
+	hasSucceeded atomic.Bool
+	refusal      atomic.Pointer[error]
 }
 
 func (m *meter) call(ctx context.Context, op operation, do request) error {
@@ -54,6 +60,7 @@ func (m *meter) call(ctx context.Context, op operation, do request) error {
 	name := m.prefix + string(op)
 	start := time.Now()
 	n, err := do(ctx)
+	m.note(op, err)
 	countTraffic(ctx, n, err)
 	took := time.Since(start).Seconds()
 	m.metrics.duration.WithLabelValues(name, statusOf(err)).Observe(took)

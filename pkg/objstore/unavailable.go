@@ -37,7 +37,7 @@ func CanDoWithout(ctx context.Context) bool {
 // responded at all for timeout. It is for callers that wait for requests of other goroutines. done must be called.
 func WhileAnswering(ctx context.Context, b Bucket, timeout time.Duration) (_ context.Context, done func()) {
 	var all []func()
-	for _, w := range guardsOf(b) {
+	for _, w := range layersOf[*unavailableGuard](b) {
 		ctx, done = w.health.wait(ctx, timeout)
 		all = append(all, done)
 	}
@@ -50,18 +50,19 @@ func WhileAnswering(ctx context.Context, b Bucket, timeout time.Duration) (_ con
 
 // Unavailable reports whether a store of the bucket is unresponsive, or does not respond to reads of objects.
 func Unavailable(b Bucket) bool {
-	return slices.ContainsFunc(guardsOf(b), func(w *unavailableGuard) bool { return w.health.unresponsive() || w.reads.unresponsive() })
+	return slices.ContainsFunc(layersOf[*unavailableGuard](b), func(w *unavailableGuard) bool { return w.health.unresponsive() || w.reads.unresponsive() })
 }
 
-func guardsOf(b Bucket) (found []*unavailableGuard) {
+// layersOf returns the outermost decorators of a type, one for each store of a bucket.
+func layersOf[T Bucket](b Bucket) (found []T) {
 	switch d := b.(type) {
-	case *unavailableGuard:
-		return []*unavailableGuard{d}
+	case T:
+		return []T{d}
 	case unwrapper:
-		return guardsOf(d.Unwrap())
+		return layersOf[T](d.Unwrap())
 	case unwrappers:
 		for _, inner := range d.UnwrapAll() {
-			found = append(found, guardsOf(inner)...)
+			found = append(found, layersOf[T](inner)...)
 		}
 	}
 	return found
