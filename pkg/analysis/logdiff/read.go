@@ -73,6 +73,9 @@ type comparison struct {
 
 // Compare reads the lines of both times and calls emit for the progress, and at the end for each row.
 func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) error {
+	if err := req.checkOverlap(time.Now()); err != nil {
+		return err
+	}
 	warned := &sampler.Source{Querier: q}
 	report := func(p Progress) error { return emit(p) }
 	c, err := compare(ctx, warned, req, report)

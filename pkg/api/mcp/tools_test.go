@@ -260,6 +260,7 @@ func TestBadCalls(t *testing.T) {
 	f("search", args{"end": "9999-01-01"}, "use a time")
 	f("search", args{"start": "1m", "end": "2m"}, "start (2026-03-14T08:59:00Z) must be before end (")
 	f("changed", args{"other_start": "1m", "other_end": "2m"}, "must be before other_end")
+	f("changed", args{"start": "1h", "other_start": "90m", "other_end": "30m"}, "the baseline overlaps")
 	text, failed := s.try("search", []int{1})
 	require.True(t, failed, text)
 }
