@@ -10,9 +10,11 @@ import (
 
 	"logstore/internal/membudget"
 	"logstore/internal/redact"
+	"logstore/pkg/analysis/logdiff"
 	"logstore/pkg/api/mcp"
 	"logstore/pkg/auth"
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/distributor"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model/tenant"
@@ -70,6 +72,9 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 		status = pushStatus(r, status, err)
 	}
 	setRetryAfter(w, status, err)
+	if refused, ok := errors.AsType[*distributor.PushError](err); ok && refused.TryOtherMember {
+		w.Header().Set("Connection", "close") // A balancer of connections can then send the retry to another member.
+	}
 	if recorded {
 		rec.err = err
 		if call, ok := rec.ResponseWriter.(*grpcAnswer); ok {
@@ -123,7 +128,8 @@ func statusOf(r *http.Request, err error) (int, string) {
 		return http.StatusUnauthorized, err.Error()
 	case errors.Is(err, tenant.ErrTooManyOrgIDs), errors.Is(err, tenant.ErrInvalid):
 		return http.StatusBadRequest, err.Error()
-	case isSyntax(err), errors.Is(err, querier.ErrLimit), engine.IsBadQuery(err), errors.Is(err, mcp.ErrRefused):
+	case isSyntax(err), errors.Is(err, querier.ErrLimit), engine.IsBadQuery(err), errors.Is(err, mcp.ErrRefused),
+		errors.Is(err, logdiff.ErrOverlap):
 		return http.StatusBadRequest, err.Error()
 	case errors.Is(err, querier.ErrVolumeDisabled):
 		return http.StatusNotFound, err.Error()

@@ -118,6 +118,7 @@ func (g *grpcAnswer) writeTo(w http.ResponseWriter) {
 		return
 	}
 
+	w.Header()["Connection"] = g.header["Connection"] // The server turns "close" into GOAWAY.
 	var refusal statuspb.Status
 	_ = proto.Unmarshal(g.body, &refusal) // Without a message, the text of the status is sent.
 	seconds, _ := strconv.Atoi(g.header.Get("Retry-After"))

@@ -237,7 +237,8 @@ func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bo
 		}
 		return true, &PushError{Status: status, Refused: c.lines, Text: fmt.Sprintf("ingestion blocked for user '%s' until '%s' with status code '%d'", t.id, until.Format(time.RFC3339), status)}
 	}
-	perSecond, burst := ingestionRate(lim, d.members.Healthy())
+	members := d.members.Healthy()
+	perSecond, burst := ingestionRate(lim, members)
 	wait := t.take(c.keptBytes, perSecond, burst, now)
 	if wait == 0 {
 		return false, nil
@@ -250,7 +251,7 @@ func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bo
 		text += fmt.Sprintf("; the push is larger than the burst size of %d bytes and is only accepted after an idle "+
 			"period: retry it, send smaller batches, or raise limits_config.ingestion_burst_size_mb", burst)
 	}
-	return true, &PushError{Status: statusTooMany, RetryAfter: wait, Refused: c.lines, Text: text}
+	return true, &PushError{Status: statusTooMany, RetryAfter: wait, Refused: c.lines, Text: text, TryOtherMember: members > 1}
 }
 
 // write writes the valid streams to the ingester and merges its rejections with those of the validation.

@@ -37,7 +37,9 @@ type PushError struct {
 	Refused, Stored int
 	// OverStreamLimit has the streams that the limit of active streams has refused.
 	OverStreamLimit []writeapi.Rejection
-	cause           error
+	// TryOtherMember is set if the tenant has used up this member's part of its rate, and there are other members.
+	TryOtherMember bool
+	cause          error
 }
 
 // Error returns the text.
