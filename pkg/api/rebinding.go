@@ -35,7 +35,8 @@ func (a *API) RefuseForeignHosts() { a.refusesForeignHosts = true }
 
 // serveRoute passes a request to its route, unless RefuseForeignHosts forbids it.
 func (a *API) serveRoute(w http.ResponseWriter, r *http.Request) {
-	if a.refusesForeignHosts && a.isForeignHost(r.Host) && mayBeBrowser(r) && !isFromSecurePage(r) {
+	isGuarded := a.refusesForeignHosts && r.URL.Path != "/ready"
+	if isGuarded && a.isForeignHost(r.Host) && mayBeBrowser(r) && !isFromSecurePage(r) {
 		writeError(w, r, errRebound)
 		return
 	}
@@ -55,6 +56,9 @@ func isFromSecurePage(r *http.Request) bool {
 // mayBeBrowser also recognises a page that calls its own origin, for which some browsers let it choose User-Agent. It
 // cannot remove Accept-Language. Node's fetch sends that header, too, but with Sec-Fetch-Mode, which no page can add.
 func mayBeBrowser(r *http.Request) bool {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return r.Header.Get("Origin") != "" // Browsers add it to all other methods, and no page can remove it.
+	}
 	_, hasLanguage := r.Header["Accept-Language"]
 	return auth.SentByBrowser(r, nil) || hasLanguage && r.Header.Get("Sec-Fetch-Mode") == ""
 }

@@ -1,9 +1,14 @@
 package api_test
 
 import (
+	"context"
+	"log/slog"
 	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/api"
@@ -23,7 +28,14 @@ func TestLocalHostsOnly(t *testing.T) {
 	}
 	for _, headers := range browsers {
 		for _, route := range a.Routes() {
-			w := ask(a, route.Method, "http://evil.test:3100"+pathOf(route), "", "a", headers...)
+			if route.Path == "/ready" {
+				continue
+			}
+			sent := headers
+			if route.Method != http.MethodGet && route.Method != http.MethodHead {
+				sent = append([]string{"Origin", "http://evil.test:3100"}, headers...)
+			}
+			w := ask(a, route.Method, "http://evil.test:3100"+pathOf(route), "", "a", sent...)
 			require.Equal(t, http.StatusForbidden, w.Code, "%s %s %v", route.Method, route.Path, headers)
 			require.Contains(t, w.Body.String(), "logstore.allowed_origins")
 		}
@@ -43,6 +55,37 @@ func TestLocalHostsOnly(t *testing.T) {
 	} {
 		require.Equal(t, http.StatusOK, ask(a, "GET", "http://logs.test/metrics", "", "", script...).Code, script)
 	}
+}
+
+func TestProgramsAndProbesMayUseAnyName(t *testing.T) {
+	a := pushAPI(t, func(context.Context) error { return nil })
+	a.RefuseForeignHosts()
+	push := func(headers ...string) int {
+		r := httptest.NewRequest("POST", "http://logs.test/loki/api/v1/push", strings.NewReader(lokiRecord))
+		r.Header.Set("Content-Type", "application/json")
+		for i := 0; i < len(headers); i += 2 {
+			r.Header.Set(headers[i], headers[i+1])
+		}
+		w := httptest.NewRecorder()
+		a.ServeHTTP(w, r)
+		return w.Code
+	}
+	deno := []string{"User-Agent", "Deno/2.8.0", "Accept-Language", "*"}
+	require.Equal(t, http.StatusNoContent, push(deno...))
+	require.Equal(t, http.StatusNoContent, push("User-Agent", chrome))
+	for _, origin := range []string{"http://logs.test", "null"} {
+		require.Equal(t, http.StatusForbidden, push(append(deno, "Origin", origin)...), origin)
+	}
+	// A page can send these headers, too.
+	require.Equal(t, http.StatusForbidden, ask(a, "GET", "http://logs.test/metrics", "", "", deno...).Code)
+
+	a = api.New(api.DefaultConfig, api.Deps{
+		Ready:      func() error { return nil },
+		Logger:     slog.New(slog.DiscardHandler),
+		Registerer: prometheus.NewRegistry(),
+	})
+	a.RefuseForeignHosts()
+	require.Equal(t, http.StatusOK, ask(a, "GET", "http://logs.test/ready", "", "", "User-Agent", chrome).Code)
 }
 
 func TestSecurePagesMayHaveAnyName(t *testing.T) {
