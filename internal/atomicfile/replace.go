@@ -47,15 +47,21 @@ func ReplaceWith(path string, perm fs.FileMode, write func(io.Writer) error) err
 }
 
 // SyncDir makes the names in a directory durable. It succeeds on file systems that cannot sync a directory, such as
-// those of Windows and some mounts of SMB: nothing more can be done there.
+// those of Windows and some mounts of SMB or virtiofs: nothing more can be done there.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir) //nolint:gosec // the caller's directory
 	if err != nil {
 		return err
 	}
-	err = d.Sync()
-	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) {
-		err = nil
+	return errors.Join(unlessUnsupported(d.Sync()), d.Close())
+}
+
+// unlessUnsupported returns the error of a directory's sync, unless it says that the file system has no such call.
+func unlessUnsupported(err error) error {
+	for _, known := range []error{errors.ErrUnsupported, fs.ErrPermission, syscall.EINVAL, syscall.EBADF, syscall.ENOTTY} {
+		if errors.Is(err, known) {
+			return nil
+		}
 	}
-	return errors.Join(err, d.Close())
+	return err
 }

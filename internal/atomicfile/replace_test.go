@@ -3,6 +3,7 @@ package atomicfile
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -37,4 +38,12 @@ func TestDirectoryThatCannotBeSynced(t *testing.T) {
 	}
 	require.NoError(t, SyncDir(dir))
 	require.ErrorIs(t, SyncDir(filepath.Join(t.TempDir(), "absent")), os.ErrNotExist)
+}
+
+func TestErrorsOfSharedFolders(t *testing.T) {
+	for errno, isFailure := range map[syscall.Errno]bool{
+		syscall.EBADF: false, syscall.ENOTTY: false, syscall.ENOTSUP: false, syscall.EIO: true, syscall.ENOSPC: true,
+	} {
+		require.Equal(t, isFailure, unlessUnsupported(&os.PathError{Op: "sync", Err: errno}) != nil, errno)
+	}
 }

@@ -6,6 +6,6 @@
 // Caveats:
 //
 //   - A key cannot be an object and also a parent of others ("a/b" and "a/b/c").
-//   - A change with an objstore.WriteOption does not wait for the disk. objstore.Sync waits for all of them.
+//   - A change with an objstore.WriteOption does not wait for the disk. objstore.Sync waits for the Batched ones.
 //   - A request cannot be interrupted while a file server hangs. objstore.FailWhenUnavailable stops waiting for it.
 package filesystem

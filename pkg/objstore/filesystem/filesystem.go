@@ -41,13 +41,19 @@ func (c Config) Validate() error {
 // Bucket is a bucket in a directory. Each object is a file with its key as path (names.go has the
 // exception). Keys cannot lead out of the directory; a symbolic link inside it is followed, so that parts of it may
 // lie on other disks. A change survives a crash of the machine as soon as its call returns. With an
-// objstore.WriteOption it survives a crash of the process then, and one of the machine once Sync has returned.
+// objstore.WriteOption it survives a crash of the process then, and if it is Batched, one of the machine after Sync.
 type Bucket struct {
 	root  string
 	run   uint64 // distinguishes the temporary files of processes that share the directory
 	temps atomic.Uint64
 	// rootSynced syncs the directories above the root, which New may have created.
 	rootSynced sync.Once
+	// syncFilesystem is the function of that name. Tests replace it.
+	syncFilesystem func(dir string) error
+
+	mu sync.Mutex
+	// batch has the files that Sync has to make durable, each with a number that differs for each change.
+	batch map[string]uint64
 }
 
 // New opens a bucket and creates its directory if that is missing.
@@ -62,7 +68,7 @@ func New(cfg Config) (*Bucket, error) {
 	if err != nil && (root == "" || !cfg.Optional) {
 		return nil, fmt.Errorf("cannot open the filesystem store: %w", err)
 	}
-	return &Bucket{root: root, run: rand.Uint64()}, nil
+	return &Bucket{root: root, run: rand.Uint64(), syncFilesystem: syncFilesystem, batch: map[string]uint64{}}, nil
 }
 
 // IsDirectory makes objstore.IsDirectory true for the bucket and its decorators.
@@ -77,6 +83,9 @@ func (b *Bucket) Put(ctx context.Context, key string, body []byte, opts ...objst
 	path, err := b.path(ctx, key)
 	if err == nil {
 		err = b.place(path, body, renameObject, len(opts) == 0)
+	}
+	if err == nil {
+		err = b.addToBatch(ctx, path, opts)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot put object %s: %w", key, err)
@@ -218,6 +227,8 @@ func (b *Bucket) Delete(ctx context.Context, key string, opts ...objstore.WriteO
 	}
 	if err == nil && len(opts) == 0 {
 		err = b.syncDirectories(path)
+	} else if err == nil {
+		err = b.addToBatch(ctx, path, opts)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot delete object %s: %w", key, err)
@@ -243,31 +254,23 @@ func (b *Bucket) remove(path string) error {
 	return nil
 }
 
-// syncDirectories makes the name of a file durable, or its removal. It syncs all directories up to the root, since
+// syncDirectories makes the names of files durable, or their removal. It syncs all directories up to the root, since
 // another writer may have created one of them without a sync. A directory that was removed is synced with its parent.
-func (b *Bucket) syncDirectories(path string) error {
+func (b *Bucket) syncDirectories(paths ...string) error {
 	b.rootSynced.Do(func() {
 		for dir := b.root; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 			_ = atomicfile.SyncDir(filepath.Dir(dir)) // A directory that cannot be synced was not made by this process.
 		}
 	})
-	for len(path) > len(b.root) {
-		path = filepath.Dir(path)
-		if err := ignoreAbsent(atomicfile.SyncDir(path)); err != nil {
-			return err
+	isSynced := map[string]bool{}
+	for _, path := range paths {
+		for len(path) > len(b.root) && !isSynced[filepath.Dir(path)] {
+			path = filepath.Dir(path)
+			if err := ignoreAbsent(atomicfile.SyncDir(path)); err != nil {
+				return err
+			}
+			isSynced[path] = true
 		}
-	}
-	return nil
-}
-
-// Sync returns when all earlier changes are on the disk. It waits for everything else that was written to the same file
-// system too.
-func (b *Bucket) Sync(ctx context.Context) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if err := syncFilesystem(b.root); err != nil {
-		return fmt.Errorf("cannot sync the filesystem store: %w", err)
 	}
 	return nil
 }
