@@ -44,6 +44,8 @@ type Config struct {
 	Concurrency int
 	// Member identifies this process in the bucket of the state.
 	Member string
+	// InPrivateTmp is set if systemd removes the directory of the rules when the service stops.
+	InPrivateTmp bool
 }
 
 // DefaultConfig holds Loki's defaults, and ours where Loki has none.

@@ -143,8 +143,14 @@ func (r *Ruler) admit(ctx context.Context, tenant, namespace string, g *rules.Gr
 	return r.memory.admit(tenant, g, objects.cache[key].entries)
 }
 
+const errPrivateTmp = invalid("the directory of the rules is in the private /tmp or /var/tmp of the service " +
+	"(PrivateTmp), so a restart would lose the rule: move rules_directory or ruler.storage below /var/lib/logstore")
+
 // set is SetGroup for a decoded group. The quota comes first, because it bounds the work of the validation.
 func (r *Ruler) set(ctx context.Context, tenant, namespace string, g rules.Group) error {
+	if r.cfg.InPrivateTmp {
+		return errPrivateTmp
+	}
 	growth, err := r.admit(ctx, tenant, namespace, &g)
 	if err != nil {
 		return err

@@ -52,6 +52,7 @@ func (s *Settings) files(machine Host) error {
 	for key, dir := range s.directoriesWithLines() {
 		check(key, machine.outlastsService(dir))
 	}
+	s.Ruler.InPrivateTmp = machine.outlastsService(s.Rules.Directory) != nil // A store without rules may start.
 	if s.Clustered {
 		if info, err := os.Stat(s.Ring.TokensFile); err == nil && info.IsDir() {
 			check("ingester.lifecycler.tokens_file_path", fmt.Errorf("%s is a directory", s.Ring.TokensFile))

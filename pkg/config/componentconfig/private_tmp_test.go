@@ -60,4 +60,13 @@ func TestNoLinesInPrivateTmp(t *testing.T) {
 	f(private, state+tsdb+boltIndex, "")
 	f(private, state+"ruler: {rule_path: ROOT/tmp/rules}\ncompactor: {working_directory: ROOT/tmp/compactor}\n"+
 		"storage_config: {boltdb_shipper: {cache_location: ROOT/tmp/cache}}", "")
+
+	for dir, want := range map[string]bool{"ROOT/tmp/rules": true, "ROOT/tmp/bound": false, "ROOT/rules": false} {
+		machine := host
+		machine.mounts = inRoot(private)
+		text := "common: {path_prefix: ROOT/state, storage: {filesystem: {rules_directory: " + dir + "}}}"
+		set, err := Check(load(t, inRoot(text)), machine)
+		require.NoError(t, err, "rules do not stop the start")
+		require.Equal(t, want, set.Ruler.InPrivateTmp, dir)
+	}
 }
