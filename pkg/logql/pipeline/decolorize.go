@@ -9,7 +9,9 @@ import (
 )
 
 // colours matches the control sequences of terminals. It defines what decolorize removes, but is too slow for that job.
-var colours = regexp.MustCompile("[\u001b\u009b][[\\]()#;?]*(?:(?:(?:[a-zA-Z\\d]*(?:;[a-zA-Z\\d]*)*)?\u0007)|(?:(?:\\d{1,4}(?:;\\d{0,4})*)?[\\dA-PRZcf-ntqry=><~]))")
+// The first alternative is a command of the operating system, such as the address of a hyperlink.
+var colours = regexp.MustCompile(`\x1b\][^\a\x1b\n]*(?:\a|\x1b\\)|` +
+	"[\u001b\u009b][[\\]()#;?]*(?:(?:(?:[a-zA-Z\\d]*(?:;[a-zA-Z\\d]*)*)?\u0007)|(?:(?:\\d{1,4}(?:;\\d{0,4})*)?[\\dA-PRZcf-ntqry=><~]))")
 
 var colourScannerSwitch = shortcut.NewSwitch("colour-scanner")
 
@@ -72,6 +74,15 @@ func byteSet(members string) (set [256]bool) {
 
 // sequenceLength returns how many of the bytes behind an escape belong to its control sequence, or 0 if it begins none.
 func sequenceLength(b []byte) int {
+	if len(b) > 0 && b[0] == ']' {
+		switch end := max(0, bytes.IndexAny(b, "\a\x1b\n")); {
+		case b[end] == bell:
+			return end + 1
+		case bytes.HasPrefix(b[end:], []byte("\x1b\\")):
+			return end + 2
+		}
+	}
+
 	start := 0
 	for start < len(b) && opensSequence[b[start]] {
 		start++

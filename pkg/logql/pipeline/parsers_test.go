@@ -134,5 +134,5 @@ func TestDecolorize(t *testing.T) {
 	f("\x1b[31mred\x1b[0m", "red")
 	f("\x1b[1;32;40mINFO\x1b[0m server", "INFO server")
 	f("\u009b31mred", "red")
-	f("\x1b]8;;http://example.org/64\x1b\\link\x1b]8;;\x1b\\ done", "ttp://example.org/64\x1b\\link;;\x1b\\ done")
+	f("\x1b]8;;http://example.org/64\x1b\\link\x1b]8;;\x1b\\ done", "link done")
 }

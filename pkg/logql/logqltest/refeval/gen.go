@@ -167,7 +167,7 @@ func (r Random) line() string {
 	case 8:
 		return fmt.Sprintf(`%s - - "%s /%s HTTP/1.1" %s %d`, r.value("ip"), r.of("GET", "POST"), r.of("api", "health", ""), r.value("status"), r.IntN(900))
 	case 9:
-		return "\x1b[31m" + r.logfmt() + "\x1b[0m " + r.value("msg")
+		return "\x1b[31m" + r.logfmt() + "\x1b[0m \x1b]8;;file:///n=7\x1b\\" + r.value("msg") + "\x1b]8;;\a"
 	case 10:
 		return r.packed()
 	}

@@ -77,7 +77,7 @@ func (l *Line) set(name, value string) {
 	}
 }
 
-var colours = regexp.MustCompile("\x1b\\[[0-9;]*[a-zA-Z]")
+var colours = regexp.MustCompile("\x1b\\[[0-9;]*[a-zA-Z]|\x1b\\][^\a\x1b\n]*(\a|\x1b\\\\)")
 
 // stage runs one stage and reports whether the line is kept.
 func (l *Line) stage(s syntax.Stage) bool {
