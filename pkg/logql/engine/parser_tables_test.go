@@ -134,6 +134,8 @@ func (s parserScene) query() string {
 	calls := []string{"number " + name, "number " + name, "field " + name, "number " + name + " 1", "unit " + name}
 	if name == `"duration"` {
 		calls = append(calls, `number "duration" "s"`, `timeunit "duration"`)
+	} else {
+		calls = append(calls, "unit "+name+" 2")
 	}
 	if s.IntN(2) == 0 {
 		extract("shop", `field "shop"`)

@@ -23,7 +23,7 @@ type tableScene struct{ fieldgen.Random }
 
 func (s tableScene) override() model.Pair {
 	name, value, _ := strings.Cut(s.Of("n=7", "n=2s", "duration=9", "duration_unit=s", "duration_unit=us",
-		"duration_field=n", "took_ms=40", "x=3", "shop=own", "status=404"), "=")
+		"duration_field=n", "took_ms=40", "x=3", "shop=own", "status=404", "n=[3,4]"), "=")
 	return model.Pair{Name: name, Value: value}
 }
 
@@ -72,10 +72,14 @@ func (s tableScene) view(entries int) sceneView {
 
 func (s tableScene) query() string {
 	calls := []string{`number "duration" "s"`, `number "duration" "ms"`, `number "duration" "s" 1`}
-	unit := `timeunit "duration"`
+	findArrays := s.Of("", " 2")
+	unit := `timeunit "duration"` + findArrays
 	if s.IntN(2) == 0 {
 		name := s.Of(`"n"`, `"n"`, `"n"`, `"duration"`, `"status"`)
 		calls, unit = []string{"number " + name, "field " + name, "number " + name + s.Of(" 1", " 2")}, "unit "+name
+		if name != `"duration"` {
+			unit += findArrays
+		}
 	}
 	extract := func(label, call string) string { return " | label_format " + label + "=`{{" + call + "}}`" }
 	lines := `{app="a"}` + s.Of("", "", "", "", ` |= "s1"`, ` | __search__=~"? n>20"`, ` | x=""`, " | logfmt x=\"n\"") +

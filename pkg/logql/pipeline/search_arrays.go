@@ -37,7 +37,7 @@ func (e *entryReader) elements(p model.Pair, key string, yield func(fieldValue) 
 		e.scratch = append(e.scratch, piece...)
 	}
 	e.reader.Values(e.scratch, key, func(f *logline.Field) bool {
-		return yield(fieldValue{text: text(f.Value), object: f.Object})
+		return yield(fieldValue{text: text(f.Value), object: f.Object, inArray: true})
 	})
 }
 
@@ -48,7 +48,7 @@ func (e *entryReader) metadataValues(name *searchexpr.Name, yield func(fieldValu
 		own = model.Pair{Name: name.Key, Value: metadataValue(e.s.meta, name.Key)}
 	}
 	if own.Value != "" {
-		if yield(fieldValue{text: own.Value}) {
+		if yield(fieldValue{text: own.Value, inArray: own.Value[0] == '['}) {
 			e.elements(own, own.Name, yield)
 		}
 		return true

@@ -150,6 +150,8 @@ func (e *entryReader) appendDuration(dst []byte, st *syntax.Extract, name *searc
 		return appendConverted(dst, st, text(l.Substitute)), true
 	case !known, !l.Exists(), keepsNumbers && l.Form == logline.Absent, st.In != 0 && !l.HasLength():
 		return dst, known
+	case l.Compound && s.Field == "" && st.FindsArrays() && e.hasSeveralValues(name, logline.Duration):
+		return append(dst, syntax.SeveralValues...), true
 	case st.Convert == syntax.ToTimeUnit:
 		return append(dst, timeUnitOf(&l)...), true
 	case st.In != 0:

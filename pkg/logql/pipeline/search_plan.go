@@ -249,6 +249,8 @@ type fieldValue struct {
 	inText bool
 	// wraps is set for the message of a wrapper if it follows the wrapped line's value of the same name.
 	wraps bool
+	// inArray is set for an element of an array, and for the whole text of an array in metadata.
+	inArray bool
 }
 
 // accepts reports whether a value passes one of the tests.

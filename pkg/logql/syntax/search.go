@@ -111,6 +111,18 @@ const (
 // AnyUnit is a result of ToTimeUnit.
 const AnyUnit = "any"
 
+// SeveralValues is the result of ToUnit and ToTimeUnit for an array with several values, if they have the argument
+// FindArrays. The argument is the number of values that they look at.
+const (
+	SeveralValues = "several"
+	FindArrays    = 2
+)
+
+// FindsArrays reports whether the result may be SeveralValues.
+func (s *Extract) FindsArrays() bool {
+	return (s.Convert == ToUnit || s.Convert == ToTimeUnit) && slices.Equal(s.Args, []float64{FindArrays})
+}
+
 // ReadsUnit reports whether the result depends on the unit of a bare duration.
 func (s *Extract) ReadsUnit() bool { return s.In != 0 || s.Convert == ToTimeUnit }
 
@@ -279,7 +291,7 @@ func (s *Extract) setArgs(texts []string) bool {
 		digits, _ := strconv.Atoi(texts[0])
 		return digits >= 1 && digits <= MaxDigits
 	}
-	return s.Args == nil
+	return s.Args == nil || s.FindsArrays()
 }
 
 // HasStage reports whether some stage of an expression, which may be nil, satisfies a condition.

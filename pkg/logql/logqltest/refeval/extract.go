@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
@@ -24,11 +25,25 @@ func (l *Line) extractField(st *syntax.Extract) {
 	} else if label := l.Labels[name.Label]; st.LabelsFirst && label != "" && slices.Contains(l.staged, name.Label) {
 		values = nonEmpty(label)
 	}
-	if len(values) > 0 {
+	if st.FindsArrays() && l.hasArray(&name, values) {
+		l.set(st.Label, syntax.SeveralValues)
+	} else if len(values) > 0 {
 		if text := convertField(st, values); text != "" {
 			l.set(st.Label, strings.ToValidUTF8(text, ""))
 		}
 	}
+}
+
+// hasArray reports whether the values of a name are several, and the first is in an array.
+func (l *Line) hasArray(name *searchexpr.Name, values []found) bool {
+	if name.IsDuration() {
+		values = l.valuesOf(name)
+		if !l.duration().Compound || logline.StatementOf(l.entry.Stream, l.entry.Metadata).Field != "" {
+			return false
+		}
+	}
+	isEmpty := func(v found) bool { return v.text == "" }
+	return len(slices.DeleteFunc(slices.Clone(values), isEmpty)) > 1 && !values[0].isPlain
 }
 
 func convertField(st *syntax.Extract, values []found) (text string) {

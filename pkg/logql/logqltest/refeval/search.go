@@ -64,6 +64,8 @@ type found struct {
 	inText bool
 	// wraps is set for a wrapper's message if the wrapped line has a value of the same name.
 	wraps bool
+	// isPlain is set for a value in the line that is in no array.
+	isPlain bool
 }
 
 func (l *Line) hasTerm(t *searchexpr.Term) bool {
@@ -125,7 +127,7 @@ func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
 		request, _ := l.requestInMetadata(logline.Duration).Request()
 		stated := map[string]bool{"duration": request.HasDuration, "route": l.metadata("http_route") != ""}
 		if !f.Inferred || !stated[name.Key] {
-			values = append(values, found{text: string(f.Value), object: f.Object, inText: inText})
+			values = append(values, found{text: string(f.Value), object: f.Object, inText: inText, isPlain: !f.InArray})
 		}
 		return true
 	})

@@ -67,7 +67,7 @@ func (l *Line) valuesInLayers(name *searchexpr.Name) (values []found) {
 	inLayer := func(i int) (values []found) {
 		inText := i > 0 || logline.FormatOf([]byte(l.Text)) == logline.Text
 		new(logline.Reader).OwnValues([]byte(layers[i].text), name.Key, func(f *logline.Field) bool {
-			values = append(values, found{text: string(f.Value), object: f.Object, inText: inText})
+			values = append(values, found{text: string(f.Value), object: f.Object, inText: inText, isPlain: !f.InArray})
 			return true
 		})
 		return values
