@@ -77,11 +77,12 @@ func TestNoNewRuleInADoubtedUnit(t *testing.T) {
 	s.rule(RuleForm{Query: `service:seconds | label_format duration_unit="s" | where duration>1s`}, "")
 }
 
-func TestSumOfAnArrayFails(t *testing.T) {
+func TestAggregateOfAnArrayFails(t *testing.T) {
 	for name, opts := range storages {
 		s := newStore(t, opts)
 		s.add(serviceStream("orders"), `{"total":40,"items":[{"price":10},{"price":30}],"sizes":[1,2],"one":[5]}`)
-		s.add(serviceStream("otlp"), "paid", "items", `[{"price":10},{"price":30}]`)
+		s.add(serviceStream("otlp"), "paid", "items", `[{"price":10},{"price":30}]`, "sizes", "[1,2]")
+		s.add(serviceStream("steps"), `{"duration":[10,900]}`)
 		s.add(serviceStream("repeats"), "total=1 total=1")
 		for range sampleLines + 50 {
 			s.add(serviceStream("orders"), `{"total":10,"items":[{"price":10}],"sizes":3}`)
@@ -92,6 +93,13 @@ func TestSumOfAnArrayFails(t *testing.T) {
 			"service:orders | stats sum(sizes) by (_time:1h)",
 			"service:orders | json | stats sum(items.price)",
 			"service:otlp | stats sum(items.price)",
+			"service:otlp | stats min(sizes)",
+			"service:orders | stats max(items.price)",
+			"service:orders | stats count(), avg(sizes) by total",
+			"service:orders | stats p95(items.price) by (_time:1h)",
+			"service:orders | histogram sizes",
+			"service:steps | stats max(duration)",
+			"service:steps | histogram duration",
 		} {
 			_, _, err := s.piped(s.querier, text)
 			assert.ErrorContains(t, err, "several values", "%s in %s", text, name)
@@ -99,9 +107,15 @@ func TestSumOfAnArrayFails(t *testing.T) {
 		assert.Equal(t, "a,b,c [[2541,5,2500]]",
 			s.cells("* | stats sum(total) as a, sum(one) as b, sum(items.price) if (total:10) as c"), name)
 
-		f := RuleForm{Query: "service:orders | stats sum(items.price)", Threshold: "1"}
-		_, err := DraftRule(s.ctx, s.querier, s.interval, f, "")
-		assert.ErrorContains(t, err, "several values", name)
+		assert.Equal(t, "a,b,c [[40,5,10]]",
+			s.cells("* | stats max(total) as a, min(one) as b, avg(items.price) if (total:10) as c"), name)
+
+		for _, function := range []string{"sum", "max"} {
+			f := RuleForm{Query: "service:orders | stats " + function + "(items.price)", Threshold: "1"}
+			_, err := DraftRule(s.ctx, s.querier, s.interval, f, "")
+			assert.ErrorContains(t, err, "several values", name)
+			s.rule(f, newStore(t, inBucket).rule(f, "").Expr) // A stored rule can be edited.
+		}
 	}
 }
 

@@ -34,8 +34,8 @@ type bin struct{ value, count float64 }
 func (r *run) histogram() (Result, error) {
 	field := r.pipes.Histogram
 	for digits := 2; ; digits = min(digits+3, syntax.MaxDigits) {
-		counts, err := r.countRounded(r.lines, field, digits)
-		if err != nil {
+		counts, err := r.countRounded(r.lines, field, digits, syntax.FindArrays)
+		if err = cmp.Or(err, r.checkArrays(field, counts)); err != nil {
 			return Result{}, err
 		}
 		bins := binsOf(counts)
@@ -49,9 +49,10 @@ func (r *run) histogram() (Result, error) {
 	}
 }
 
-// countRounded counts the lines by the unit of a field, and by its number with so many digits.
-func (r *run) countRounded(lines *syntax.LogQuery, field string, digits int) (engine.Vector, error) {
-	lines = withField(lines, unitLabel, field, syntax.ToUnit)
+// countRounded counts the lines by the unit of a field, and by its number with so many digits. args are those of
+// syntax.ToUnit.
+func (r *run) countRounded(lines *syntax.LogQuery, field string, digits int, args ...float64) (engine.Vector, error) {
+	lines = withField(lines, unitLabel, field, syntax.ToUnit, args...)
 	return r.count(withField(lines, valueLabel, field, syntax.ToNumber, float64(digits)), unitLabel, valueLabel)
 }
 

@@ -546,8 +546,8 @@ func TestNamedRouteSkipsPaths(t *testing.T) {
 func TestFieldsWithSeveralValues(t *testing.T) {
 	s := newStore(t, inBucket)
 	s.add(serviceStream("a"), `{"@type":"A","type":"B","items":[{"qty":1},{"qty":50}]}`)
-	const text = "* | stats max(items.qty) as n by @type, type"
-	require.Equal(t, `@type,type,n [["A","B",1]]`, s.cells(text))
+	const text = "* | stats count() as n by @type, type, items.qty"
+	require.Equal(t, `@type,type,items.qty,n [["A","B","1",1]]`, s.cells(text))
 	require.Equal(t, []string{`Some lines have several values for "items.qty". Only the first value is used.`},
 		s.notes(text))
 }

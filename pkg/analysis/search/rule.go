@@ -90,7 +90,8 @@ func DraftRule(ctx context.Context, s Store, interval model.Interval, f RuleForm
 		return nil, err
 	}
 	if q.search != nil && !readsSameLines(expr, stored) {
-		if err := cmp.Or(q.checkUnitsOfRule(ctx, s, interval, expr), q.checkSumsOfRule(ctx, s, interval)); err != nil {
+		err := cmp.Or(q.checkUnitsOfRule(ctx, s, interval, expr), q.checkArraysOfRule(ctx, s, interval))
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
-	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
 )
 
@@ -67,9 +66,6 @@ func (r *run) allRows(needed ...string) (*selection, error) {
 // lines arrive meanwhile, no other count has more lines than it has.
 func (r *run) stats() ([]Column, *groups, error) {
 	columns, figures, err := r.parsed.figuresOf(&r.part, r.window())
-	if err == nil {
-		err = r.checkSums(figures)
-	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -188,7 +184,7 @@ func (r *run) findUnits(g *groups, figures []figure, columns []Column) (counted 
 		if !f.ReadsNumbers() {
 			continue
 		}
-		lines := withField(f.lines, unitLabel, f.Field, syntax.ToUnit)
+		lines := withUnitOrArray(f.lines, f.Field)
 		key := lines.String()
 		if _, ok := known[key]; !ok {
 			count := engine.CountLines(lines, r.window(), append(slices.Clip(g.by), unitLabel)...)
@@ -202,6 +198,9 @@ func (r *run) findUnits(g *groups, figures []figure, columns []Column) (counted 
 				return false, err
 			}
 			vector := sumByUnit(counts)
+			if err := r.checkArrays(f.Field, vector); err != nil {
+				return false, err
+			}
 			if _, _, mixed := kindsOf(f.Field, linesByUnit(vector)); mixed {
 				// The bare numbers may all be zeros, which only a count by value shows.
 				if vector, err = r.countRounded(f.lines, f.Field, 1); err != nil {
