@@ -18,8 +18,8 @@ const (
 	tracebackHeading = "Traceback (most recent call last):"
 )
 
-// escapes matches the escape sequences of terminals, as ECMA-48 and ECMA-35 define them. The stage decolorize gives
-// Loki's answers instead, which leave parts of links behind.
+// escapes matches the escape sequences of terminals, as ECMA-48 and ECMA-35 define them. The stage decolorize stays
+// closer to Loki's answers.
 var escapes = regexp.MustCompile(`(?:\x1b\[|\x{9b})[\x30-\x3f]*[\x20-\x2f]*[\x40-\x7e]` + // colours and the like
 	`|\x1b[\]PX^_][^\x07\x1b\x{9c}\n]*(?:\x07|\x1b\\|\x{9c})` + // control strings, such as titles and links
 	`|\x1b[\x21-\x2f]*[\x30-\x5a\x5c\x5e-\x7e]`) // all others, such as the choice of a character set
