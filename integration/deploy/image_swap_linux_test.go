@@ -72,7 +72,7 @@ func TestImageKeepsItsLinesWithAnArgument(t *testing.T) {
 		kill = im.start(imageUser, nil, args...)
 		im.await(imageUser, 0, "card refused", nil, "query", "-q", "refused")
 	}
-	im.await(imageUser, 0, "", nil, "check", "-config.file=/store.yaml")
+	im.await(imageUser, 0, "no problem", []string{"TMPDIR=/loki"}, "check", "-config.file=/store.yaml")
 	require.NoDirExists(t, filepath.Join(im.root, "data/data"))
 }
 

@@ -40,8 +40,11 @@ func TestRealPodWithAWrongBucket(t *testing.T) {
 		return
 	}
 	s3 := testservers.StartVersityGW(t, "logs")
-	unready := func(env, cause string) *harness.Process {
-		p := launchPod(t, s3, 0, env)
+	c := &harness.Cluster{T: t, Members: []*harness.Process{launchPod(t, s3, 0, ""), launchPod(t, s3, 1, "")}}
+	c.WaitRing(2)
+	unready := func(ordinal int, env, cause string) *harness.Process {
+		p := launchPod(t, s3, ordinal, env)
+		harness.Eventually(t, 3*time.Minute, "the member is active", func() bool { return c.Active(p) == ordinal+1 })
 		harness.Eventually(t, 3*time.Minute, "the member takes a push", func() bool {
 			resp, err := http.Post(p.URL+pushPath, "application/json", strings.NewReader(harness.OnePush("taken")))
 			return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusNoContent
@@ -51,10 +54,11 @@ func TestRealPodWithAWrongBucket(t *testing.T) {
 		require.NotContains(t, body, "lgos")
 		return p
 	}
-	unready("S3_SECRET_KEY=wrong", "the credentials are refused").Kill()
-	p := unready("S3_BUCKET=lgos", "the bucket does not exist")
+	unready(2, "S3_SECRET_KEY=wrong", "the credentials are refused")
+	p := unready(3, "S3_BUCKET=lgos", "the bucket does not exist")
 	s3.CreateBucket(t, "lgos")
 	p.WaitReady(3 * time.Minute)
+	c.Members[0].WaitReady(time.Minute)
 }
 
 // TestRealPodsBehindAService balances connections over three members, as a Service does. A shipper that keeps its

@@ -34,10 +34,12 @@ func TestNotReadyUntilTheBucketIsRight(t *testing.T) {
 		s.proxy.Break(faultproxy.Rule{Fault: fault})
 		p.Launch()
 		require.NotContains(t, awaitUnready(t, p, cause), "secret name")
-		harness.Eventually(t, time.Minute, "the ingester has started", func() bool {
-			return strings.Contains(p.Log(), "WAL replay finished")
+		harness.Eventually(t, time.Minute, "a push is taken", func() bool {
+			client := &http.Client{Transport: harness.WithTenant(harness.RulerTenant)}
+			resp, err := client.Post(p.URL+"/loki/api/v1/push", "application/json",
+				strings.NewReader(harness.OnePush("taken")))
+			return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusNoContent
 		})
-		pushLine(t, p, harness.RulerTenant, "a", "a", s.at)
 
 		s.proxy.Heal()
 		p.WaitReady(time.Minute)
