@@ -48,6 +48,7 @@ func Misconfigured(b Bucket) error {
 
 // Confirm probes a bucket until some request to it has succeeded, so that Misconfigured is current in an idle process.
 func Confirm(ctx context.Context, b Bucket) {
+	ctx = WithUnavailableTimeout(ctx, UnavailableTimeout) // A directory that hangs must not hold up the shutdown.
 	isUnconfirmed := func(m *meter) bool { return !m.hasSucceeded.Load() }
 	for ctx.Err() == nil && slices.ContainsFunc(layersOf[*meter](b), isUnconfirmed) {
 		_ = b.List(ctx, askKey, func(ObjectInfo) error { return nil }) // The meter notes the result.
