@@ -35,7 +35,7 @@ func (r *run) histogram() (Result, error) {
 	field := r.pipes.Histogram
 	for digits := 2; ; digits = min(digits+3, syntax.MaxDigits) {
 		counts, err := r.countRounded(r.lines, field, digits, syntax.FindArrays)
-		if err = cmp.Or(err, r.checkArrays(field, counts)); err != nil {
+		if err := cmp.Or(err, r.checkArrays(field, counts)); err != nil {
 			return Result{}, err
 		}
 		bins := binsOf(counts)

@@ -37,7 +37,8 @@ func TestDecolorizeAgainstPlain(t *testing.T) {
 	for range testshort.Rounds(100000) {
 		line := ""
 		for range r.IntN(12) {
-			line += r.Of("\x1b", "\x1b[", "\x1b]", "\x1b\\", ";", "1", "38", "255", "m", r.Of("\a", "\a", "?", " ", "\u009b"),
+			line += r.Of("\x1b", "\x1b[", "\x1b]", "\x1b\\", ";", "1", "38", "255", "m",
+				r.Of("\a", "\a", "?", " ", "\u009b"),
 				string([]byte{byte(r.IntN(128))}), string([]byte{byte(r.IntN(256))}))
 		}
 		checkDecolorize(t, process, line)
