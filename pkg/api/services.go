@@ -10,17 +10,14 @@ import (
 	"logstore/pkg/model"
 )
 
-const (
-	defaultServiceSteps = 60
-	maxServiceSteps     = 500
-)
+const maxServiceSteps = 500
 
 // serviceOverview answers with the rows of the first page.
 func (a *API) serviceOverview(w http.ResponseWriter, r *http.Request) error {
 	in := a.params(r)
 	start, end := in.bounds(defaultSince)
 	length := time.Duration(end - start)
-	step := in.duration("step", max(time.Second, (length/defaultServiceSteps).Round(time.Second)))
+	step := in.duration("step", services.StepFor(length))
 	only := r.Form.Get("only")
 	switch {
 	case in.err != nil:
@@ -38,6 +35,7 @@ func (a *API) serviceOverview(w http.ResponseWriter, r *http.Request) error {
 		Range:   model.Interval{Start: start, End: end},
 		Step:    step,
 		Shift:   in.duration("shift", length),
+		Now:     a.deps.Now(),
 		Counts:  only != "latency",
 		Latency: only != "counts",
 	}

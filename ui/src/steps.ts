@@ -67,9 +67,6 @@ export function timeOf({ start, end, step, count, shift }: Steps, i: number): nu
   return left === count ? start - back : Math.min(end - back, Math.max(start - back, round));
 }
 
-// completeSteps leaves out a last step that is cut.
-export const completeSteps = ({ end, step, count }: Steps) => count - Math.sign(end % step);
-
 // cut divides a range into steps. A line exactly between two steps counts for the earlier one, as in any range of
 // LogQL. Skip indexes round timestamps up, so only then can the store count without reading the lines. A short range
 // has few lines, and its steps are cut as the range is. Otherwise a steady stream with timestamps in whole seconds

@@ -7,7 +7,6 @@ import './times.mjs';
 import './queries.mjs';
 import './rangeops.mjs';
 import './functions.mjs';
-import './marks.mjs';
 import './trouble.mjs';
 import './rules.mjs';
 import './droprule.mjs';

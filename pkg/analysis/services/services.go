@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -26,8 +27,11 @@ const MaxServices = 500
 // Request asks for the steps of a time range, and for those of the range that lies Shift before it.
 type Request struct {
 	Range model.Interval
+	// Step is StepFor the range, unless the client has named one.
 	Step  time.Duration
 	Shift time.Duration
+	// Now is the present. Later steps show no trouble.
+	Now time.Time
 	// Scope selects the streams. Without matchers, all streams count.
 	Scope []*labels.Matcher
 	// Counts and Latency select the parts of the answer.
@@ -38,7 +42,9 @@ type Request struct {
 // Overview is the answer to a Request.
 type Overview struct {
 	// Label names the services. It is empty if there are no lines.
-	Label    string     `json:"label"`
+	Label      string `json:"label"`
+	StepMillis int64  `json:"step_ms"`
+	// Services are in the order of their names.
 	Services []*Service `json:"services"`
 }
 
@@ -53,6 +59,11 @@ type Service struct {
 	Requests []int64  `json:"requests"`
 	Errors   []int64  `json:"errors"`
 	Latency  *Latency `json:"latency,omitempty"`
+	// Stopped is when a service without lines in the range wrote its last one, rounded up.
+	Stopped time.Time `json:"stopped,omitzero"`
+	// Runs has the most urgent run first. Rank is the rank of that run, or else about the share of errors.
+	Runs []*Run  `json:"runs"`
+	Rank float64 `json:"rank"`
 
 	// belowError counts the lines with a lower level, if the service has no errors.
 	belowError []int64
@@ -66,13 +77,14 @@ type reader struct {
 	querier search.Querier
 	label   string
 	byName  map[string]*Service
+	stopped map[string]time.Time
 }
 
 // Read returns the overview. If only the latencies fail, the context gets a warning.
 func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) {
 	ctx = querier.WithInternalQueries(ctx, "")
 	r := &reader{Request: req, querier: q, byName: map[string]*Service{}}
-	out := Overview{Services: []*Service{}}
+	out := Overview{StepMillis: req.Step.Milliseconds(), Services: []*Service{}}
 	if err := r.list(ctx); err != nil || len(r.byName) == 0 {
 		return out, err
 	}
@@ -89,11 +101,22 @@ func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) 
 		}
 	}
 
+	for name, at := range r.stopped {
+		if s := r.byName[name]; s == nil || s.Lines == nil {
+			r.byName[name] = &Service{Name: name, Lines: make([]int64, 2*r.steps()), Errors: make([]int64, 2*r.steps())}
+		}
+		r.byName[name].Stopped = at
+	}
+
 	out.Label = r.label
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(r.byName)) {
 		if s := r.byName[name]; s.Lines != nil || !req.Counts {
 			out.Services = append(out.Services, s)
 		}
+	}
+	timeline := r.timeline(out.Services)
+	for _, s := range out.Services {
+		timeline.judge(s)
 	}
 	return out, ctx.Err()
 }
@@ -158,13 +181,18 @@ func (r *reader) list(ctx context.Context) error {
 func (r *reader) selector(names []string) *syntax.LogQuery {
 	expr := ".+"
 	if len(names) < len(r.byName) || len(names) == MaxServices {
-		quoted := make([]string, len(names))
-		for i, name := range names {
-			quoted[i] = regexp.QuoteMeta(strings.ToValidUTF8(name, "\uFFFD"))
-		}
-		expr = strings.Join(quoted, "|")
+		expr = anyOf(names)
 	}
 	return &syntax.LogQuery{Matchers: r.matchers(expr)}
+}
+
+// anyOf returns the regular expression that matches some names.
+func anyOf(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = regexp.QuoteMeta(strings.ToValidUTF8(name, "\uFFFD"))
+	}
+	return strings.Join(quoted, "|")
 }
 
 // matchers selects the streams in the scope whose service matches a regular expression.
@@ -178,21 +206,26 @@ func (r *reader) count(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
+	// This lookup needs only the lines, so it waits for the bucket together with the other counts.
+	var lookup sync.WaitGroup
+	lookup.Go(func() { r.stopped = r.findStopped(ctx, names) })
+	defer lookup.Wait()
+
 	_, err = r.countExactly(ctx, names, search.Errors, edges, func(s *Service) *[]int64 { return &s.Errors })
 	if err != nil {
 		return err
 	}
 
 	// These two queries wait for the bucket together. Only the services without errors need the second one.
-	group, ctx := errgroup.WithContext(ctx)
+	group, both := errgroup.WithContext(ctx)
 	group.Go(func() error {
-		_, err := r.countExactly(ctx, names, search.Requests, edges, func(s *Service) *[]int64 { return &s.Requests })
+		_, err := r.countExactly(both, names, search.Requests, edges, func(s *Service) *[]int64 { return &s.Requests })
 		return err
 	})
 	calm := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return r.byName[name].Errors != nil })
 	if len(calm) > 0 {
 		group.Go(func() error {
-			return r.countInto(ctx, calm, search.BelowError, func(s *Service) *[]int64 { return &s.belowError })
+			return r.countInto(both, calm, search.BelowError, func(s *Service) *[]int64 { return &s.belowError })
 		})
 	}
 	if err := group.Wait(); err != nil {

@@ -17,6 +17,21 @@ import (
 // maxJoined is the longest range that is read together with the earlier one. Longer ones have more work than waiting.
 const maxJoined = 24 * time.Hour
 
+// StepFor returns the shortest round step of which a time range has at most 90 whole ones. So the step stays the same
+// if a client rounds the start down to it.
+func StepFor(length time.Duration) time.Duration {
+	const most, week = 90, 7 * 24 * time.Hour
+	for _, millis := range []time.Duration{
+		1, 10, 100, 1e3, 2e3, 5e3, 10e3, 15e3, 30e3, 60e3, 120e3, 300e3, 600e3, 900e3, 1800e3, 3600e3,
+		2 * 3600e3, 6 * 3600e3, 12 * 3600e3, 24 * 3600e3,
+	} {
+		if step := millis * time.Millisecond; length/step <= most {
+			return step
+		}
+	}
+	return (length/(most*week) + 1) * week
+}
+
 // steps returns the number of steps in each of the two ranges.
 func (r *reader) steps() int {
 	grid := model.Covering(r.Range.Start, r.Range.End-1, r.Step)

@@ -3,19 +3,18 @@ import { Icon } from '../icons/icon';
 import { setSort, sortOf } from '../sort';
 import { amend, param } from '../url';
 import type { Overview, Service } from './services';
-import { trouble } from './trouble';
 
 const inSeconds: Record<string, number> = { s: 1, ms: 1e-3, us: 1e-6, ns: 1e-9 };
 
 // A service whose number is unknown has NaN, and comes last in both directions.
 const orders: Record<string, [text: string, key: (service: Service, steps: Overview) => number | string]> = {
-  rise: ['Problems', trouble],
+  rise: ['Problems', (s) => s.rank],
   service: ['Name', (s) => s.name],
   rate: ['Rate', (s) => s.lines.sum],
   growth: ['Rate change', ({ lines }, seen) => lines.sum / seen.covered - lines.before / seen.coveredBefore],
   errors: ['Errors', (s) => (s.errorsUnknown ? Number.NaN : s.errors.sum)],
-  p95: ['Last p95', ({ latency: l }) => (l?.last ? l.last.p95 * (inSeconds[l.unit] ?? Number.NaN) : Number.NaN)],
-  volume: ['Volume', (s) => s.size],
+  p95: ['Last p95', ({ latency: l }) => (l?.last ? l.last.p95 * (inSeconds[l.unit ?? ''] ?? Number.NaN) : Number.NaN)],
+  volume: ['Volume', (s) => s.bytes],
 };
 
 export const serviceSort = () => sortOf(Object.keys(orders), 'rise');
@@ -44,7 +43,7 @@ export function chosen(services: Service[], steps: Overview): Service[] {
         unknown ||
         order * (down ? -1 : 1) ||
         b.errors.sum - a.errors.sum ||
-        b.size - a.size
+        b.bytes - a.bytes
       );
     });
 }

@@ -2,7 +2,6 @@
 import { json, ns } from '../api';
 import { type Steps, timeOf } from '../steps';
 import { nsToMs, type Range } from '../time';
-import type { History } from './marks';
 import { inScope, scopeSelector } from './scope';
 
 // Coverage has times in milliseconds.
@@ -22,7 +21,7 @@ const leastCovered = 10e3;
 export async function loadCoverage(
   steps: Steps,
   scope: string[],
-  histories: History[],
+  histories: number[][],
   warnings: string[],
   signal: AbortSignal,
 ): Promise<Coverage> {

@@ -126,8 +126,8 @@ export function NewLines({ found, seen, other }: Props) {
   const first = byTime(ranked.slice(0, mostFolded));
   const more = byTime(ranked.slice(mostFolded));
   const length = seen.end - seen.asked.start;
-  const incident = mainIncident(seen.services, seen);
-  const since = incident ? timeOf(seen, incident.from) : first[0]?.since;
+  const incident = mainIncident(seen.services);
+  const since = incident ? timeOf(seen, incident.from_step) : first[0]?.since;
   const { otherFrom, otherTo } = timesOf(seen);
   const minutes = Math.round((otherTo - otherFrom) / 60e3);
   const quarter = spanText(minutes > 1 ? minutes * 60e3 : otherTo - otherFrom);
@@ -140,7 +140,10 @@ export function NewLines({ found, seen, other }: Props) {
     const sign = since && firstSign(since, first, length / 12);
     const lead = sign && Math.min(length / 36, (sign - seen.first) / 2);
     const from = sign ? Math.floor((sign - lead) / 60e3) * 60e3 : start;
-    const to = Math.min(timeOf(seen, incident?.to ?? seen.count), since ? from + Math.max(length / 6, 120e3) : end);
+    const to = Math.min(
+      timeOf(seen, incident?.to_step ?? seen.count),
+      since ? from + Math.max(length / 6, 120e3) : end,
+    );
     // The baseline of a young store begins with its oldest line at the earliest.
     const young = seen.first < from && { otherFrom: Math.max(seen.first, 2 * from - to), otherTo: from };
     const shifted = shift > Math.ceil(end - start) && { otherFrom: from - shift, otherTo: to - shift };
