@@ -16,7 +16,7 @@ import (
 func Commands() []*cli.Command {
 	return []*cli.Command{
 		queryCommand(), searchCommand(), instantCommand(), tailCommand(), labelsCommand(), seriesCommand(), statsCommand(),
-		volumeCommand(), volumeRangeCommand(), fieldsCommand(), patternsCommand(), changedCommand(), usageCommand(), formatCommand(), deleteCommand(),
+		volumeCommand(), volumeRangeCommand(), fieldsCommand(), patternsCommand(), changedCommand(), servicesCommand(), usageCommand(), formatCommand(), deleteCommand(),
 	}
 }
 
