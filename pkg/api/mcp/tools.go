@@ -41,7 +41,7 @@ var (
 var tools = []tool{
 	{
 		name:        "overview",
-		description: "Lists label names, and each service's line count, error count, and first and last timestamp.",
+		description: "Lists label names and services: lines, errors, first and last line, and if failing, slow or silent.",
 		own:         map[string]parameter{"query": queryParameter},
 		run:         summary((*call).overview),
 	},
