@@ -39,8 +39,9 @@ func (t *timeline) lastFailure(errors, lines []int64) *Run {
 	if float64(sum(errors)) >= 0.3*float64(sum(lines)) {
 		ceiling = 0.15
 	}
+	// A low share must triple, and a high one must rise by 15 points.
 	byShare, earlierLines := t.lastRise(errors, lines, 0, func(share, lines float64) float64 {
-		return min(ceiling*lines, min(ceiling, 3*share)*lines+min(0.5, lines/10))
+		return min(ceiling*lines, min(ceiling, 3*share, share+0.15)*lines+min(0.5, lines/10))
 	})
 	if byShare == nil || earlierLines >= 50 || t.hasComparison && byShare.From >= t.count {
 		return byShare
@@ -63,12 +64,17 @@ func (t *timeline) lastFailure(errors, lines []int64) *Run {
 // an allowance, which follows from its size and from the earlier errors per size. A sum that reaches leastExcess before
 // it falls to zero is a run, up to its peak. The steps of a run do not count as earlier steps. sizeBefore is the size
 // of the earlier steps of the run that was found.
+//
+// A burst that comes every hour is no incident. So a run is left out if two runs that ended in the comparison range had
+// half its errors or more. A burst just below leastExcess passes it in a step that is cut short, so a step above its
+// allowance counts as such a run if it had all those errors.
 func (t *timeline) lastRise(
 	errors, sizes []int64, from int, allowance func(rate, size float64) float64,
 ) (found *Run, sizeBefore int64) {
 	end := len(sizes)
 	// Three errors are added, because a few lines without any say little about the rate.
 	earlierErrors, earlierSize := 3+sum(errors[:min(from, end)]), sum(sizes[:min(from, end)])
+	var routine []int64 // for each burst of the comparison range, the most errors that count as its repetition
 	for from < end {
 		rate := float64(earlierErrors) / float64(earlierSize)
 		total, peak, to, hasRecovered := 0.0, 0.0, from, false
@@ -83,6 +89,9 @@ func (t *timeline) lastRise(
 			}
 		}
 		if peak < leastExcess {
+			if peak > 0 && from < t.count {
+				routine = append(routine, errors[from])
+			}
 			earlierErrors, earlierSize, from = earlierErrors+errors[from], earlierSize+sizes[from], from+1
 			continue
 		}
@@ -91,7 +100,12 @@ func (t *timeline) lastRise(
 		if !hasRecovered && (total > 0 || to == end-1) && end-to <= to-from {
 			run.To = end
 		}
-		found, sizeBefore = run, earlierSize
+		if slices.Sort(routine); len(routine) < 2 || run.Errors > routine[len(routine)-2] {
+			found, sizeBefore = run, earlierSize
+		}
+		if run.To <= t.count {
+			routine = append(routine, 2*run.Errors)
+		}
 		from = run.To
 	}
 	return found, sizeBefore
@@ -176,7 +190,12 @@ func (t *timeline) lastSilence(lines []int64) *Run {
 	}
 	for _, pause := range slices.Backward(pauses) {
 		history, length := pause.From-first, float64(pause.To-pause.From)
-		if history < stepsBeforeSilence || length < leastSteps {
+		leastHistory := float64(stepsBeforeSilence)
+		if pause.To == len(lines) {
+			// Long steps must not hide a silence on a young store. A job of an hour touches two more steps at most.
+			leastHistory = min(leastHistory, 2+1/t.step.Hours())
+		}
+		if float64(history) < leastHistory || length < leastSteps {
 			continue
 		}
 		others := slices.Concat(intervals[:history-1], intervals[pause.To-first:])

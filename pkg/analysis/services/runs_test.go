@@ -125,3 +125,68 @@ func TestStepStaysWhenTheStartIsRounded(t *testing.T) {
 		require.Equal(t, want, StepFor(length+want-1), length)
 	}
 }
+
+// sampled judges a service whose lines(from, to) are known for any time, at the present now.
+func sampled(length time.Duration, now time.Time, lines func(from, to time.Time) point) *Service {
+	r := pageRange(length, now)
+	spans := r.spans()
+	return judged(r, func(i int) point {
+		return lines(time.Unix(0, spans[r.steps()+i].Start), time.Unix(0, spans[r.steps()+i].End))
+	})
+}
+
+// overlap returns the seconds that two time ranges share.
+func overlap(from, to, otherFrom, otherTo time.Time) int {
+	return int(max(0, min(to.Unix(), otherTo.Unix())-max(from.Unix(), otherFrom.Unix())))
+}
+
+func TestBurstOfEveryHourIsNoRun(t *testing.T) {
+	// service writes five lines a minute, a burst at 12 minutes past each hour from some time on, and has an outage.
+	service := func(now time.Time, burst int, since, outageFrom, outageTo time.Time) *Service {
+		return sampled(6*time.Hour, now, func(from, to time.Time) point {
+			errors, at := 0, from.Truncate(time.Hour).Add(12*time.Minute)
+			if !at.Before(from) && at.Before(to) && at.After(since) {
+				errors = burst
+			}
+			return counts(overlap(from, to, from, to)/12+errors, overlap(from, to, outageFrom, outageTo)/12+errors)
+		})
+	}
+	var always time.Time
+	for minute := range 60 {
+		now := noon.Add(time.Duration(minute) * time.Minute)
+		for _, burst := range []int{12, 15, 20, 30, 60, 100} {
+			assert.Empty(t, troubleOf(service(now, burst, always, now, now)), "%d errors, minute %d", burst, minute)
+		}
+		begun := service(now, 60, noon.Add(-3*time.Hour), now, now)
+		assert.NotEmpty(t, begun.Runs, "bursts that began within the range, minute %d", minute)
+		outage := service(now, 15, always, noon.Add(-30*time.Minute), now)
+		assert.Equal(t, "failing since 11:30", troubleOf(outage), "minute %d", minute)
+		ended := service(now, 15, always, noon.Add(-150*time.Minute), noon.Add(-2*time.Hour))
+		assert.Equal(t, "failing from 09:30 to 10:00", troubleOf(ended), "later bursts hide no outage, minute %d", minute)
+	}
+}
+
+func TestLongRangeHidesNoSilence(t *testing.T) {
+	for minute := 0; minute < 120; minute += 7 {
+		now := noon.Add(time.Duration(minute) * time.Minute)
+		wrote := func(length, lasted time.Duration) *Service {
+			stopped := now.Add(-8 * time.Hour)
+			return sampled(length, now, func(from, to time.Time) point {
+				return counts(overlap(from, to, stopped.Add(-lasted), stopped), 0)
+			})
+		}
+		for _, length := range []time.Duration{6 * time.Hour, 24 * time.Hour, 7 * 24 * time.Hour} {
+			assert.Contains(t, troubleOf(wrote(length, 5*time.Hour)), "silent since", "%s, minute %d", length, minute)
+			assert.Empty(t, wrote(length, 10*time.Minute).Runs, "a job, %s, minute %d", length, minute)
+		}
+	}
+}
+
+func TestHighShareNeedNotTriple(t *testing.T) {
+	rise := func(before, after int) string {
+		return troubleOf(judged(sixHours(), func(i int) point { return counts(200, 2*when(i < 60, before, after)) }))
+	}
+	assert.Equal(t, "failing since 11:00", rise(10, 28))
+	assert.Empty(t, rise(10, 20))
+	assert.Empty(t, rise(20, 20))
+}
