@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { later } from '../later';
 import { isMetric } from '../logql';
 import { SavedList } from '../saved/list';
-import { useSaved } from '../saved/saved';
+import { type Saved, useSaved } from '../saved/saved';
 import { useTeamQueries } from '../saved/team';
 import { clockText } from '../span';
 import { loadHistory } from '../store';
@@ -16,6 +16,13 @@ const Panel = later(() => import('./panel').then((m) => m.Panel));
 
 // mostCharts bounds the queries of a refresh until the user asks for all charts.
 const mostCharts = 9;
+
+// scoped narrows a saved query to the scope, and also the rule of an alert's chart.
+const scoped = ({ query, view, ...saved }: Saved): Saved => ({
+  ...saved,
+  query: inScope(query),
+  view: view?.rule ? { ...view, rule: inScope(view.rule) } : view,
+});
 
 // Charts draws the saved metric queries, those of the team first, in the time range of the page.
 export function Charts(props: Omit<PanelProps, 'saved'>) {
@@ -40,7 +47,7 @@ export function Charts(props: Omit<PanelProps, 'saved'>) {
         {metrics.slice(0, most).map((saved) => (
           <Panel
             key={`${saved.team} ${saved.name} ${props.range.from} ${props.range.to} ${inScope(saved.query)}`}
-            saved={{ ...saved, query: inScope(saved.query) }}
+            saved={scoped(saved)}
             {...props}
           />
         ))}
