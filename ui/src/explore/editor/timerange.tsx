@@ -18,6 +18,9 @@ const kept = (text: string, before: string, means: When) => (/^\d+$/.test(before
 // ownZone is the short name of the browser's time zone.
 const ownZone = () => new Intl.DateTimeFormat('en', { timeZoneName: 'short' }).formatToParts().find((p) => p.type === 'timeZoneName')?.value;
 
+// unbroken keeps each date of a text on one line. A browser would break it at a hyphen.
+const unbroken = (text: string) => text.split(/(\d+-\d\d-\d\d)/).map((part, i) => (i % 2 ? <span style={{ whiteSpace: 'nowrap' }}>{part}</span> : part));
+
 // TimeRange is the button that shows the range and the panel that changes it.
 export function TimeRange({ range, onChange }: { range: Range; onChange: (r: Range) => void }) {
   const [open, setOpen] = useState(false);
@@ -35,7 +38,7 @@ export function TimeRange({ range, onChange }: { range: Range; onChange: (r: Ran
   }, [open]);
   return (
     <div class="timerange" ref={root} onKeyDown={(e) => { if (open && e.key === 'Escape') close(); }}>
-      <button type="button" class="b" ref={button} aria-haspopup="dialog" aria-expanded={open} onClick={() => setOpen(!open)} title="Time range and time zone"><Icon name="clock" /><span class="cut">{rangeText(range)} <span class="quiet">{zone ? `(${zone})` : ownZone()}</span></span></button>
+      <button type="button" class="b" ref={button} aria-haspopup="dialog" aria-expanded={open} onClick={() => setOpen(!open)} title="Time range and time zone"><Icon name="clock" /><span class="cut">{unbroken(rangeText(range))} <span class="quiet">{zone ? `(${zone})` : ownZone()}</span></span></button>
       {open && <Panel key={zone} range={range} zone={zone} pick={(r) => { onChange(r); close(); }} />}
     </div>
   );
