@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/pkg/analysis/services"
 	"logstore/pkg/push/wire"
 )
 
@@ -160,5 +161,49 @@ func TestServicesHaveTheLinesOfTheirRanges(t *testing.T) {
 		for i, lines := range answer.Services[1].Lines {
 			require.Equal(t, min(c.lines[i], 1), lines, "%+v", c)
 		}
+	}
+}
+
+// TestServicesCountTheirDurations has each way of reading a duration, among lines that have none or an invalid one.
+func TestServicesCountTheirDurations(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	start := time.Now().Add(-time.Hour).Truncate(time.Minute)
+	formats := map[string][2]string{
+		`{service_name="json"}`:                       {`{"took_ms":%d}`, `{"took_ms":null}`},
+		`{service_name="nested"}`:                     {`{"http":{"latency_ms":%d}}`, `{"http":{}}`},
+		`{service_name="logfmt"}`:                     {`msg=done took=%dms`, `msg=tick`},
+		`{service_name="request"}`:                    {`GET / 200 %dms`, `reloading`},
+		`{service_name="text"}`:                       {`INFO done, took=%dms`, `INFO tick`},
+		`{service_name="phrase"}`:                     {`LOG:  duration: %d.000 ms  statement: SELECT 1`, `LOG:  tick`},
+		`{service_name="stated", duration_unit="ms"}`: {`msg=done took=%d`, `msg=tick took=-`},
+	}
+	for name, format := range formats {
+		stream := wire.PushStream{Labels: name}
+		for i := range 100 {
+			line := format[1]
+			if i%4 == 0 {
+				line = fmt.Sprintf(format[0], i)
+			}
+			at := start.Add(time.Duration(i+1) * 500 * time.Millisecond).UnixNano()
+			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: at, Line: []byte(line)})
+		}
+		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+	}
+
+	for range 2 {
+		const path = "/logstore/api/v1/services?only=latency&step=1m&start=%d&end=%d"
+		_, body, err := p.Get(fmt.Sprintf(path, start.Unix(), start.Unix()+60))
+		require.NoError(t, err)
+		var answer services.Overview
+		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
+		require.Len(t, answer.Services, len(formats), body)
+		for _, s := range answer.Services {
+			require.NotNil(t, s.Latency, "%s: %s", s.Name, body)
+			require.Equal(t, []int64{0, 25}, s.Latency.Lines, "%s: %s", s.Name, body)
+		}
+		require.NoError(t, p.Stop(), p.Log())
+		p.Start()
 	}
 }

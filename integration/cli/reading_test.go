@@ -26,6 +26,7 @@ var readingCommands = map[string]string{
 	"detected-fields": "detected_level",
 	"labels":          "app",
 	"series":          "shop",
+	"services":        "shop",
 	"stats":           `"streams": 1`,
 	"volume":          "shop",
 	"volume-range":    "shop",

@@ -49,6 +49,7 @@ var readers = map[string][]string{
 	"detected-fields": {allApps, allApps + " done"},
 	"patterns":        {allApps},
 	"changed":         {allApps, "-json " + allApps},
+	"services":        {"", "-json " + allApps},
 	"usage":           {""},
 	"delete create":   {"-dry-run -from=1h " + allApps},
 }

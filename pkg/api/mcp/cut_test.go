@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
+	"logstore/pkg/analysis/services"
 )
 
 func (s *store) text(tool string, a args) string {
@@ -55,6 +56,10 @@ func TestSmallServiceWithErrorsIsInTheOverview(t *testing.T) {
 		s.add(service(nameOf(i/2)), float64(i), "info", "served")
 	}
 	s.add(service("ledger"), 1, "error", "failed")
+	require.Contains(t, s.call("overview", args{"max_bytes": 1000}), `"ledger" 1 1 08:00:01 08:00:01`)
+	for i := range services.MaxServices {
+		s.add(service(fmt.Sprint("large-", i)), 1, "info", strings.Repeat("served ", 10))
+	}
 	require.Contains(t, s.call("overview", args{"max_bytes": 1000}), `"ledger" 1 1 08:00:01 08:00:01`)
 }
 

@@ -41,7 +41,7 @@ var (
 var tools = []tool{
 	{
 		name:        "overview",
-		description: "Lists label names and services: lines, errors, first and last line, and if failing, slow or silent.",
+		description: "Lists label names, and services with their counts, failing, slow and silent ones first.",
 		own:         map[string]parameter{"query": queryParameter},
 		run:         summary((*call).overview),
 	},

@@ -14,6 +14,7 @@ import (
 
 	"logstore/internal/testshort"
 	"logstore/pkg/analysis/logdiff"
+	"logstore/pkg/querier"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -47,11 +48,41 @@ func TestOverview(t *testing.T) {
 	require.Equal(t, []string{
 		theHour + "complete: 3 services",
 		"labels: env, service_name",
-		"service_name, lines, errors, first line, last line:",
-		`"web" 540 180 08:00:00 08:59:52`,
-		`"edge" 60 30 08:00:03 08:59:03`,
-		`"cart" 180 0 08:00:01 08:29:51`,
+		"service_name, lines, errors, first line, last line, trouble (in steps of 60s):",
+		`"web" 540 180 08:00:00 08:59:52 failing since 08:30:00`,
+		`"edge" 60 30 08:00:03 08:59:03 failing since 08:30:00`,
+		`"cart" 180 0 08:00:01 08:29:51 silent since 08:30:00`,
 	}, newShop(t).call("overview", nil))
+
+	lines := newShop(t).call("overview", args{"query": `{service_name="cart"}`, "start": "20m"})
+	require.Equal(t, `"cart" 0 0 silent since 08:30:00`, lines[len(lines)-1])
+	lines = newShop(t).call("overview", args{"query": "-served"})
+	require.Contains(t, lines, `"web" 180 180 08:30:02 08:59:52`, "a part of the lines shows no trouble")
+}
+
+func TestOverviewReadsDurationsWithinItsLimit(t *testing.T) {
+	s := newStore(t)
+	for at := -3600; at < 3600; at += 10 {
+		s.add(service("find"), float64(at), "info", fmt.Sprintf("msg=done took_ms=%d", 40+900*max(0, at/1800)))
+	}
+	require.Contains(t, s.text("overview", nil), "slow since 08:30:00")
+	s.cfg.MaxBytesRead = 1 << 10
+	text := s.text("overview", nil)
+	require.NotContains(t, text, "slow since")
+	require.Contains(t, text, "slow services are not marked")
+}
+
+// noVolumes is the querier of a tenant with volume_enabled: false.
+type noVolumes struct{ Querier }
+
+func (noVolumes) Volume(context.Context, querier.VolumeRequest) ([]querier.Volume, error) {
+	return nil, querier.ErrVolumeDisabled
+}
+
+func TestOverviewWithoutVolumes(t *testing.T) {
+	s := newShop(t)
+	s.deps.Querier = noVolumes{s.deps.Querier}
+	require.Regexp(t, `(?s)trouble is not marked.*"web" 540 180 08:00:00 08:59:52\n`, s.text("overview", nil))
 }
 
 func TestOverviewWithoutLevels(t *testing.T) {
@@ -288,5 +319,5 @@ func TestCostlyCallIsRefused(t *testing.T) {
 	// The windows of a metric query reach beyond the time range.
 	s.call("metric", args{"query": `rate({service_name="web"}[1m])`, "start": "5m"})
 	s.refused("metric", args{"query": `rate({service_name="web"}[1h])`, "start": "5m"})
-	require.Contains(t, s.call("overview", nil), `"web" 540 180 08:00:00 08:59:52`, "the index answers at any volume")
+	require.Contains(t, s.text("overview", nil), `"web" 540 180 08:00:00 08:59:52 failing`, "it answers at any volume")
 }

@@ -15,7 +15,7 @@ import (
 )
 
 const servicesHelp = `Lists the services as the first web page does. Those that are failing, slow or silent come first,
-and ongoing trouble before trouble that has ended. Times are known to a step, about an eightieth of the time range.
+and ongoing trouble before trouble that has ended. Times are known to a step, which is 5 minutes for 6 hours.
 Trouble does not change the exit code.
 
   logstore services '{env="prod"}'
