@@ -19,9 +19,9 @@ const helpEnd = "Run logstore COMMAND -help for help on a command, or logstore f
 
 // writeHelp writes the text of -help, which fits on a screen.
 func writeHelp(w io.Writer) error {
-	_, err := fmt.Fprint(w, helpHead, "\nQuery a running store, at $LOKI_ADDR or http://localhost:3100:\n")
+	_, err := fmt.Fprint(w, helpHead, "Query a running store, at $LOKI_ADDR or http://localhost:3100:\n")
 	err = errors.Join(err, (&cli.Command{Sub: clients()}).WriteSummary(w))
-	_, more := fmt.Fprint(w, "\nAdministration:\n")
+	_, more := fmt.Fprint(w, "Administration:\n")
 	err = errors.Join(err, more, (&cli.Command{Sub: tools(nil)}).WriteSummary(w))
 	_, more = fmt.Fprint(w, helpEnd)
 	return errors.Join(err, more)

@@ -47,7 +47,7 @@ func servicesCommand() *cli.Command {
 	var f servicesFlags
 	return &cli.Command{
 		Name:    "services",
-		Args:    "[SELECTOR]",
+		Args:    "[SELECTOR|TERM...]",
 		Summary: "list the services with their errors and latency, those in trouble first",
 		Help:    servicesHelp + connectHelp,
 		Flags: func(set *flag.FlagSet) {
