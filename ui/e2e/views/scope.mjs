@@ -8,7 +8,8 @@ import { button, noon, page, showing } from './store.mjs';
 const at = noon + 6 * 3600e3;
 const place = (scope = '') => `services?${new URLSearchParams({ from: at - 1800e3, to: at + 1800e3, scope })}`;
 const param = (name) => new URLSearchParams(page.url().split('?')[1]).get(name);
-const errors = '.overview td:nth-child(6)';
+// The services of the other tests have stopped before this range.
+const errors = '.overview tr:not(:has(.state.quiet)) td:nth-child(6)';
 const message = 'the ledger refused the booking because the account of the merchant is frozen until further notice';
 const failure = (i) =>
   `2021-05-06 18:00:00.${100 + i} FATAL TraceID: ${`${10 + i}af`.repeat(8)} SpanID: ${`${10 + i}be`.repeat(4)} ${message}`;
