@@ -72,7 +72,7 @@ test('a date of a fixed range stays whole on a phone', async () => {
       await page.getByRole('link', { name: '900 ms' }).waitFor();
       const lines = await page.locator('.timerange .cut').evaluate((label) => {
         const counts = [];
-        for (const texts = document.createTreeWalker(label, NodeFilter.SHOW_TEXT); texts.nextNode(); ) {
+        for (const texts = document.createTreeWalker(label, NodeFilter.SHOW_TEXT); texts.nextNode();) {
           for (const date of texts.currentNode.data.matchAll(/\d{4}-\d\d-\d\d/g)) {
             const letters = new Range();
             letters.setStart(texts.currentNode, date.index);

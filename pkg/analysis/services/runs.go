@@ -149,7 +149,7 @@ func (t *timeline) add(s *Service, r *Run, last, firstSeen int) {
 	if r == nil || r.To <= t.count {
 		return
 	}
-	// Nothing is known about a gap between the two ranges, and a run that no healthy step precedes may have begun there.
+	// Nothing is known about a gap between the ranges, and a run that no healthy step precedes may have begun there.
 	// The index places the lines of a chunk evenly over its time, so it shows a stop only before the range.
 	switch mayBeInGap := t.hasGap && r.From <= t.count+firstSeen; {
 	case !r.AllAlong && !mayBeInGap:

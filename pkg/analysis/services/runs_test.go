@@ -162,7 +162,7 @@ func TestBurstOfEveryHourIsNoRun(t *testing.T) {
 		outage := service(now, 15, always, noon.Add(-30*time.Minute), now)
 		assert.Equal(t, "failing since 11:30", troubleOf(outage), "minute %d", minute)
 		ended := service(now, 15, always, noon.Add(-150*time.Minute), noon.Add(-2*time.Hour))
-		assert.Equal(t, "failing from 09:30 to 10:00", troubleOf(ended), "later bursts hide no outage, minute %d", minute)
+		assert.Equal(t, "failing from 09:30 to 10:00", troubleOf(ended), "bursts after an outage, minute %d", minute)
 	}
 }
 

@@ -128,7 +128,9 @@ func (c *call) completeList(
 			counted = append(counted, valueCount{value: name})
 		}
 	}
-	slices.SortStableFunc(counted, func(a, b valueCount) int { return cmp.Compare(errorsOf[b.value], errorsOf[a.value]) })
+	slices.SortStableFunc(counted, func(a, b valueCount) int {
+		return cmp.Compare(errorsOf[b.value], errorsOf[a.value])
+	})
 	for _, count := range counted {
 		s := &services.Service{Name: count.value, Lines: []int64{0, count.lines}}
 		if n, known := errorsOf[count.value]; known {
@@ -140,7 +142,9 @@ func (c *call) completeList(
 }
 
 // serviceRow returns the row of a service. It counts the lines of the service if s has errors, but no lines.
-func (c *call) serviceRow(ctx context.Context, query *syntax.LogQuery, label string, s *services.Service) (string, error) {
+func (c *call) serviceRow(
+	ctx context.Context, query *syntax.LogQuery, label string, s *services.Service,
+) (string, error) {
 	own, lines := query.WithLabel(label, s.Name), services.Total(s.Lines)
 	if lines == 0 && services.Total(s.Errors) > 0 {
 		counts, err := c.frequent(ctx, own, label, 1)

@@ -55,7 +55,8 @@ func servicesCommand() *cli.Command {
 			f.registerFailure(set)
 			f.Register(set, 6*time.Hour)
 			f.before = 0
-			set.Var(&f.before, "before", "compare with the range this `DURATION` earlier (default: the preceding range)")
+			set.Var(&f.before, "before",
+				"compare with the range this `DURATION` earlier (default: the preceding range)")
 			set.IntVar(&f.limit, "limit", 0, "maximum number of `SERVICES` to list (default: all)")
 			set.BoolVar(&f.json, "json", false, jsonHelp)
 		},
