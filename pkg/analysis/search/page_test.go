@@ -23,6 +23,16 @@ func TestSearchOrLogQL(t *testing.T) {
 	}
 }
 
+func TestEachKindOfCommentMayLead(t *testing.T) {
+	for _, comment := range []string{"# all\n", "// count (all)\n", "/* all */ "} {
+		require.True(t, IsLogQL(comment+`{a="b"}`), comment)
+		require.True(t, IsLogQL(comment+`vector(1) >= 1`), comment)
+		got, err := Translate(comment + "{a=\"b\"}\n| where c")
+		require.NoError(t, err)
+		require.Equal(t, `{a="b"} | __search__=~"? c"`, got.LogQL)
+	}
+}
+
 func TestUnitAfterABlankIsNoTerm(t *testing.T) {
 	for _, filter := range []string{"took > 1 s", "took < 500 ms", "size > 1.5 MiB", "took > 2 hours", "n > 1 k"} {
 		require.True(t, IsLogQL(`{a="b"} | json | `+filter), filter)

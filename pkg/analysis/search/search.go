@@ -27,8 +27,10 @@ type Query struct {
 // call begins a metric query, which has a selector or is a constant.
 var call = regexp.MustCompile(`(?s)^[-+*/(\d.\s]*(vector\s*\(|\w+[\w\s]*\(.*\{\s*\w+\s*[=!]~?=?\s*["` + "`])")
 
+var leadingComment = regexp.MustCompile(`^\s*(#|//|/\*)`)
+
 // IsLogQL reports whether a text is meant as LogQL. Terms after a selector or a filter make a search, and so do pipes
-// after a log query, unless the whole text is valid LogQL.
+// after a log query, and what looks like a leading comment, unless the whole text is valid LogQL.
 func IsLogQL(text string) bool {
 	isLike := strings.HasPrefix(strings.TrimSpace(text), "{") || call.MatchString(text)
 	hasPipes := searchexpr.MentionsSubsearch(text) && !strings.Contains(text, "__search__")
@@ -37,7 +39,7 @@ func IsLogQL(text string) bool {
 		isLike = logQL != selector || searchexpr.BeginsWithStage(rest)
 		hasPipes = searchexpr.BeginsWithPipe(rest) || searchexpr.BeginsWithTerm(rest)
 	}
-	if isLike && hasPipes {
+	if isLike && hasPipes || leadingComment.MatchString(text) {
 		_, err := syntax.Parse(text)
 		return err == nil
 	}

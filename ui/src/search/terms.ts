@@ -15,7 +15,9 @@ const resultPipes = 'stats|top|histogram|sort|limit|head|fields';
 const pipe = pipeOf(`where|${resultPipes}`);
 const resultPipe = pipeOf(resultPipes);
 const blank = (text: string) => '"'.repeat(text.length);
-const blanked = (text: string) => text.replace(strings, blank).replace(/#.*/g, blank);
+const stringOrComment = new RegExp(`${strings.source}|#.*`, 'g');
+const blanked = (text: string) => text.replace(stringOrComment, blank);
+const leadingComments = /^(\s*((#|\/\/).*\n|\/\*([^*]|\*(?!\/))*\*\/))+(?=\s*\S)/;
 
 // firstPipe returns the position of the first pipe that is not a stage of LogQL, or -1.
 export const firstPipe = (text: string) => blanked(text).search(pipe);
@@ -45,10 +47,11 @@ function hasTermAfterFilter(bare: string): boolean {
 // isSearch tells a search from LogQL, which has a selector or begins with a function. A search may begin with a
 // selector, too, if terms follow it or a filter, and any log query becomes a search by its pipes.
 export function isSearch(text: string): boolean {
-  const bare = text.replace(strings, '""').trim();
+  if (leadingComments.test(text) && !isSearch(text.replace(leadingComments, ''))) return false;
+  const bare = text.replace(stringOrComment, (part) => (part[0] === '#' ? '#' : '""')).trim();
   if (selectorWithTerms.test(bare) || firstPipe(text) >= 0 || (bare[0] === '{' && hasTermAfterFilter(bare)))
     return true;
-  return !/^([|#]|$)/.test(bare) && !selector.test(bare) && !call.test(bare) && !arithmetic.test(bare);
+  return !/^(\||$)/.test(bare) && !selector.test(bare) && !call.test(bare) && !arithmetic.test(bare);
 }
 
 // hasTerms reports whether the text before the pipes is a search rather than LogQL.
