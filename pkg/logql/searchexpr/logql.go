@@ -12,7 +12,7 @@ const logQLComment = `(?:#|//).*|/\*(?s:.*?)(?:\*/|$)`
 
 var (
 	// logQLStart matches the beginning of a log query, up to the value of its first matcher.
-	logQLStart = regexp.MustCompile(`^\s*(?:#.*\n\s*)*(?:\(\s*){0,4}\{\s*\w+\s*[=!][~=]?\s*["` + "`]")
+	logQLStart = regexp.MustCompile(`^` + logQLGap + `(?:\(\s*){0,4}\{\s*\w+\s*[=!][~=]?\s*["` + "`]")
 	logQLSpace = regexp.MustCompile(`^(?:\s|` + logQLComment + `)*`)
 	// logQLToken matches a string, which may lack its end, a word or one other character.
 	logQLToken = regexp.MustCompile(`(?s)^(?:"(?:[^"\\]|\\.)*"?|` + "`[^`]*`?" + `|\w+|.)`)
