@@ -6,6 +6,14 @@ import (
 	"logstore/integration/harness"
 )
 
+// TestUIClicks tests that a click and a term that is typed after it list the lines that meet both.
+func TestUIClicks(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "clicks.test.mjs", "UI_URL="+p.URL)
+}
+
 // TestUIFigures tests that each number of Services and of a chart equals what was pushed, and what its link lists.
 func TestUIFigures(t *testing.T) {
 	t.Parallel()

@@ -89,9 +89,9 @@ test('a click on a label of a line filters', async () => {
   await page.getByRole('complementary', { name: 'Line' }).getByText('Fields', { exact: true }).waitFor();
   await shot('details');
   await page.getByRole('button', { name: 'Filter app=', exact: false }).first().click();
-  await page.waitForURL(/app%3D/);
+  await page.waitForURL(/app%3A/);
   const text = await page.locator('.cm-content').textContent();
-  assert.match(text, /env="test", app="(shop|mail)"/);
+  assert.match(text, /^\{env="test"\} \| json \| where app:(shop|mail)$/);
 });
 
 test('the list of fields filters', async () => {

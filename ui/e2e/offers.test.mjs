@@ -89,15 +89,15 @@ offers('the values in the list of fields', 500, async (check) => {
         const clicked = page.clicked(field, value);
         const search = `${log} ${page.termOf('=', clicked)}`;
         check(await logqlOf(search).then(countOf, () => 0), lines, search);
-        const query = page.filterValue(page.withParsers(log, [field]), '=', clicked);
-        check(await countOf(query), lines, query);
+        const query = page.withPipes(page.narrowed([`${log} | json`], '=', clicked));
+        check(await logqlOf(query).then(countOf, () => 0), lines, query);
       }
     }
   }
 });
 
 offers('the fields of an open line', 500, async (check) => {
-  for (const log of services) {
+  for (const log of services.flatMap((selector) => [selector, `${selector} | logfmt`])) {
     const tried = new Set();
     for (const entry of await entriesOf(log)) {
       const instant = { start: entry.ts, end: String(BigInt(entry.ts) + 1n) };
@@ -106,10 +106,8 @@ offers('the fields of an open line', 500, async (check) => {
         const shape = `${field?.name} ${field?.value.replace(/\w+/g, 'a').slice(-6)}`;
         if (!field || tried.has(shape)) continue;
         tried.add(shape);
-        const search = `${log} ${page.termOf('=', field)}`;
+        const search = page.withPipes(page.narrowed([log], '=', field));
         check(await logqlOf(search).then(finds, () => 0), 1, search);
-        const query = page.filterValue(log, '=', field);
-        check(await finds(query), 1, query);
       }
     }
   }

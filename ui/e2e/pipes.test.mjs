@@ -299,7 +299,7 @@ test('a row leads to its own lines where a term would find more', async () => {
   await begin('service:night | top tags');
   await button('b').click();
   await summary(1);
-  assert.match(typed(), /\| tags="b"$/);
+  assert.match(typed(), /\| tags="b" \| where \*$/);
 });
 
 test('the keyboard alone completes pipes, functions, fields and columns', async () => {

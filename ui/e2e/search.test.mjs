@@ -103,7 +103,7 @@ test('the LogQL and the notes of a search are shown, and the LogQL is taken into
   assert.equal(await chips.count(), 0);
 });
 
-test('clicks add terms to a search, and LogQL to LogQL', async () => {
+test('clicks add terms to a search and to a selector', async () => {
   await explore('service:orders', 200);
   const level = (name) => button(new RegExp(`^${name}`), page.getByRole('group', { name: 'Levels' }));
   await level('warn').click();
@@ -129,7 +129,7 @@ test('clicks add terms to a search, and LogQL to LogQL', async () => {
   await explore('{service_name="orders"}', 200);
   await page.locator('.row .mark').nth(10).click();
   await choose('189', 'Greater than 189');
-  await shows('{service_name="orders"} | json | took_ms > 189 | __error__=""', 10);
+  await shows('{service_name="orders"} took_ms>189', 10);
 });
 
 test('an invalid search shows its position, and an empty result offers a correction', async () => {

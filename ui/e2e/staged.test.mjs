@@ -67,7 +67,7 @@ test('LogQL has the table and the buttons of a search, and the focus stays in th
   await button('bob').press('Enter');
   await lists(50);
   await hasFocus();
-  assert.match(typed(), /pages" \| user="bob"$/);
+  assert.match(typed(), /pages" \| where level:error user:bob$/);
   await button('Whole requests').click();
   await lists(100);
 });

@@ -4,7 +4,7 @@ import { source } from '../e2e/source.mjs';
 
 const { canSplit, splitBy, withFigure } = await source('explore/charts/split.ts');
 const { titleOf } = await source('explore/charts/title.ts');
-const { allLevels, levelsIn, onlyLevels } = await source('explore/fields/levels.ts');
+const { allLevels, levelsIn } = await source('explore/fields/levels.ts');
 const { firstError, isMetric, logPart } = await source('logql.ts');
 const { labelsText, readLabels, ruleYAML, toStored } = await source('saved/rule.ts');
 
@@ -64,8 +64,7 @@ test('approx_count_distinct is a metric query', () => {
 
 test('a filter of levels with the errors of access logs is read back', () => {
   for (const levels of [['error'], ['critical', 'error'], ['unknown']]) {
-    const query = onlyLevels('{a="b"} |= "x" | json', levels, undefined, true);
-    assert.match(query, /__search__/);
+    const query = `{a="b"} |= "x" | __search__=~"? level:(${levels.join(' OR ')})" | json`;
     assert.deepEqual([levelsIn(query), allLevels(query)], [levels, '{a="b"} |= "x" | json']);
   }
 });

@@ -99,8 +99,12 @@ test('a query that continues the LogQL of a search is written as that search', (
   const stage = '| __search__=~"? a"';
   const search = { terms: ['a', '| top b'], logql: `{service_name=~".+|"} ${stage}` };
   assert.equal(continued(search, `${search.logql} |> "<_> c"`), 'a |> "<_> c"');
-  assert.equal(continued(search, `{service_name="my web"} ${stage} | d="e"`), 'a service_name:"my web" | d="e"');
-  for (const other of [`{job="web"} ${stage}`, '{service_name="web"} |= "c"', `sum(rate(${search.logql} [1m]))`]) {
+  assert.equal(
+    continued(search, `{service_name="my web"} ${stage} | d="e"`),
+    'a service_name:"my web" | d="e" | where *',
+  );
+  assert.equal(continued(search, `{job="web"} ${stage}`), `{job="web"} ${stage} | where *`);
+  for (const other of ['{service_name="web"} |= "c"', `sum(rate(${search.logql} [1m]))`]) {
     assert.equal(continued(search, other), other);
   }
 });

@@ -5,14 +5,12 @@ import { go, nano, push, shot } from '../browser.mjs';
 import { source } from '../source.mjs';
 import { end, fault, look, minute, page, params, row, shop, summary, written } from './shop.mjs';
 
-const { allLevels, levelsIn, onlyLevels, turned } = await source('explore/fields/levels.ts');
+const { allLevels, levelsIn, turned } = await source('explore/fields/levels.ts');
 const { titleOf } = await source('explore/charts/title.ts');
 const { rise } = await source('explore/charts/rise.ts');
 const { change } = await source('explore/charts/compare.ts');
 
-test('levels are written into the query and taken out', () => {
-  assert.equal(onlyLevels('{a="b"} |= "x" | json | s="1"', ['error']), '{a="b"} |= "x" | detected_level="error" | json | s="1"');
-  assert.equal(onlyLevels('{a="b"} | detected_level="error" | json', ['critical', 'warn']), '{a="b"} | detected_level=~"critical|fatal|alert|emerg|emergency|warn" | json');
+test('levels are read from the query and taken out', () => {
   assert.equal(allLevels('{a="b"} | detected_level=~"error|warn"'), '{a="b"}');
   assert.deepEqual(levelsIn('{a="b"} | detected_level=~"critical|fatal|warn"'), ['critical', 'warn']);
   const all = ['error', 'warn', 'info'];
@@ -43,7 +41,7 @@ test('the legend filters, and says what was there before', async () => {
   await level('error').getByText('was 0').waitFor();
   await level('error').click();
   await summary(40);
-  assert.equal(await written(), `${shop} | detected_level="error"`);
+  assert.equal(await written(), `${shop} level:error`);
   assert.match(await level('info').textContent(), /1,160/, 'the other levels still say how many they have');
   assert.deepEqual([await level('error').getAttribute('aria-pressed'), await level('info').getAttribute('aria-pressed')], ['true', 'false']);
   await level('warn').click({ modifiers: ['Control'] });
@@ -80,13 +78,13 @@ test('fields have their top values, and show what a click writes', async () => {
   // A status with few values is open from the start.
   const value = field.locator('[data-adds*="504"]').first();
   await value.hover();
-  assert.equal(await page.locator('.ghost').getAttribute('data-text'), '| json | status="504"');
+  assert.equal(await page.locator('.ghost').getAttribute('data-text'), 'status:504');
   assert.equal(await written(), shop, 'it is no part of the query yet');
   assert.match(await value.textContent(), /504.*40/);
   await shot(page, 'fields');
   await value.click();
   await summary(40);
-  assert.equal(await written(), `${shop} | json | status="504"`);
+  assert.equal(await written(), `${shop} status:504`);
   await page.getByLabel('Find a field or value').fill('orders');
   await page.locator('.fields').getByText('gateway').waitFor({ state: 'detached' });
 });

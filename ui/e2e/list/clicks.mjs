@@ -6,7 +6,7 @@ import '../explore/results.mjs';
 import { page, push, search, shot, store, written } from '../lines.mjs';
 import { source } from '../source.mjs';
 
-const { countBy, countText, draw, filterText, filterValue, valuesOf } = await source('explore/fields/clicks.ts');
+const { countBy, countText, draw, valuesOf } = await source('explore/fields/clicks.ts');
 
 const id = '4bf92f3577b34da6a3ce929d0e0e4736';
 await push('clicks', Array.from({ length: 30 }, (_, i) => JSON.stringify({ level: 'info', status: i % 3 ? 200 : 500, http: { 'user-agent': 'say "a"' }, took: i, trace_id: i === 6 ? id : 'none' })));
@@ -15,25 +15,12 @@ await push('other', [[`asked by level=warn trace=${id}`, { pod: 'p1' }], ['for 3
 test('the query says what was built', async () => {
   const field = (name, value, from = 'json') => ({ name, value, from });
   const cases = [
-    [filterValue('{a="b"}', '=', field('status', '500')), '{a="b"} | json | status="500"'],
-    [filterValue('{a="b"} | json | status="500"', '!=', field('user', 'x')), '{a="b"} | json | status="500" | user!="x"'],
-    [filterValue('{a="b"} | json | status="500"', '=', field('status', '500')), '{a="b"} | json | status="500"'],
-    [filterValue('{a="b"} | json x="y"', '=', field('status', '500')), '{a="b"} | json x="y" | json | status="500"'],
-    [filterValue('{a="b"} | json | line_format "{{.msg}}"', '=', field('k', 'v', 'logfmt')), '{a="b"} | json | line_format "{{.msg}}" | logfmt | k="v"'],
-    [filterValue('{a="b"} | logfmt', '=', field('path', 'C:\\x "y"', 'logfmt')), '{a="b"} | logfmt | path=`C:\\x "y"`'],
-    [filterValue('{a="b"}', '=', field('m', 'a`"\n\u001b')), '{a="b"} | json | m="a`\\"\\n\\u001b"'],
-    [filterValue('{a="b"}', '=', field('pod', 'p', 'metadata')), '{a="b"} | pod="p"'],
-    [filterValue('{a=~".+", c!="d"} | json', '=', field('a', 'x', 'label')), '{a="x", c!="d"} | json'],
-    [filterValue('{a=~".+"}', '!=', field('a', 'x,y', 'label')), '{a=~".+", a!="x,y"}'],
-    [filterText('{a="b"} |= "x" | json | s="1"', '|=', 'say "a"'), '{a="b"} |= "x" |= `say "a"` | json | s="1"'],
-    [filterText('{a="b"} | json | s="1"', '!=', 'w'), '{a="b"} != "w" | json | s="1"'],
-    [filterText('{a="b"} | json | line_format "{{.m}}"', '|=', 'w'), '{a="b"} | json | line_format "{{.m}}" |= "w"'],
     [countBy('{a="b"}', field('status', '500')), 'topk(10, sum by (status) (count_over_time({a="b"} | json | status!="" [$__step])))'],
     [countBy('{a="b"}', field('a', 'b', 'label')), 'topk(10, sum by (a) (count_over_time({a="b"} [$__step])))'],
     [draw('{a="b"} | json', field('took', '12ms')), 'avg_over_time({a="b"} | json | unwrap duration(took) | __error__="" [$__step]) by ()'],
     [draw('{a="b"}', field('took', '-1.5')), 'avg_over_time({a="b"} | json | unwrap took | __error__="" [$__step]) by ()'],
     [draw('{a="b"}', field('size', '3 kB', 'logfmt')), 'avg_over_time({a="b"} | logfmt | unwrap bytes(size) | __error__="" [$__step]) by ()'],
-    [countText('{a="b"} | json', 'x'), 'sum(count_over_time({a="b"} |= "x" | json [$__step]))'],
+    [countText('{a="b"} | json', 'x'), 'sum(count_over_time({a="b"} | json |= "x" [$__step]))'],
   ];
   for (const [got, want] of cases) {
     assert.equal(got, want);
@@ -58,12 +45,12 @@ test('a field is filtered, counted, drawn, and made a column', async () => {
   await page.locator('.row .mark').nth(2).click();
   await choose('500', 'Filter for status = 500');
   await page.locator('.summary').getByText(/^10 lines in/).waitFor();
-  assert.equal(await written(), '{app="clicks"} | json | status="500"');
+  assert.equal(await written(), '{app="clicks"} status:500');
   await page.getByRole('complementary', { name: 'Line' }).waitFor(); // the line is still open
   await shot('clicked');
   await choose('say "a"', 'Filter out http_user_agent');
   await page.locator('.summary').getByText(/^0 lines in/).waitFor();
-  assert.equal(await written(), '{app="clicks"} | json | status="500" | http_user_agent!=`say "a"`');
+  assert.equal(await written(), '{app="clicks"} status:500 -http_user_agent:"say \\"a\\""');
   await search('{app="clicks"}');
   await page.locator('.row .mark').first().click();
   const checked = page.waitForResponse((r) => /format_query.*count_over_time/.test(r.url()));

@@ -126,7 +126,7 @@ test('everything by keyboard', async (t) => {
   await press('Enter', 'ArrowDown'); await at('Filter out took');
   await press('Enter');
   await page.waitForURL(/took/);
-  assert.equal(await written(), '{app="x"} | logfmt | took!="2999ms"');
+  assert.equal(await written(), '{app="x"} -took:"2999ms"');
   await press('Escape');
   await line.waitFor({ state: 'detached' });
 });

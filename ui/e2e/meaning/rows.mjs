@@ -4,7 +4,7 @@ import { chained, go, java, node, python, traceId } from '../list/stacks.mjs';
 import { source } from '../source.mjs';
 import { read } from './read.mjs';
 
-const { filterValue, valuesOf } = await source('explore/fields/clicks.ts');
+const { valuesOf } = await source('explore/fields/clicks.ts');
 const { fieldsOf } = await source('explore/fields/fields.ts');
 const { compareInStreams } = await source('explore/lines/attributes.ts');
 const { matcher } = await source('explore/lines/matches.ts');
@@ -148,9 +148,6 @@ test('the pairs that the store sends are fields', async () => {
     user: 'ann',
     detected_level: 'error',
   });
-  const span = values.find((v) => v.name === 'span_id');
-  assert.match(filterValue('{a="b"}', '=', span), /^\{a="b"\} \| label_format span_id=`.*` \| span_id="b7"$/);
-  assert.match(filterValue('{a="b"} | logfmt', '=', span), /` \| logfmt \| span_id="b7"$/);
 });
 
 test('the error of a line follows its message, or stands below it', async () => {

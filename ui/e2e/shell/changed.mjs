@@ -35,7 +35,7 @@ test('a slow tail is counted, and leads to its lines', async () => {
   await panel.getByText(/^All 360/).waitFor();
   assert.match(await panel.locator('tbody tr').textContent(), /took above 120 mstypically 2\.3 s; with source=db.*30 lines0 lines$/);
   await panel.getByText('above 120 ms').click();
-  await page.waitForURL((url) => new URLSearchParams(url.hash.split('?')[1]).get('q') === tail.logql);
+  await page.waitForURL((url) => new URLSearchParams(url.hash.split('?')[1]).get('q') === `${tail.logql} | where *`);
 });
 
 test('a service unfolds its rows, and lines can be excluded', async () => {

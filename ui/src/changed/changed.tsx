@@ -46,7 +46,7 @@ export function ChangedTab({ asked, start, search, typed }: { asked: Compared; s
   const queries = names ? [asked.query, inScope(selectorOf(asked.query) ?? '{}', [`service_name=~${quote(`${names}|unknown_service|`)}`])] : [];
   const baseline = useLoad((signal) => Promise.all(queries.map((query) => queryRange({ query, start: compared.otherFrom, end: compared.otherTo, limit: 1 }, 'Source=ui', signal))), [names]).data;
   const isAlone = !!baseline?.length && baseline.every(({ entries, warnings }) => !entries.length && !warnings.length);
-  const find = (q: string) => go('explore', { q: search && asked.query.startsWith(search.logql) ? continued(search, q) : q, from: inAddress(snapped(Math.min(asked.from, compared.otherFrom))), to: inAddress(snapped(Math.max(asked.to, asked.otherTo))) });
+  const find = (q: string) => go('explore', { q: continued(search && asked.query.startsWith(search.logql) ? search : null, q), from: inAddress(snapped(Math.min(asked.from, compared.otherFrom))), to: inAddress(snapped(Math.max(asked.to, asked.otherTo))) });
   const move = (range: Range) => {
     const times = resolveRange(range);
     amend({ q: typed, ...range, changed: `${times.start}-${times.end}`, before: '', what: '' }, false);

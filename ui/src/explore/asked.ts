@@ -1,7 +1,7 @@
 // What the address asks the page for queries to show.
 import type { Direction } from '../api';
 import { isMetric } from '../logql';
-import { asSearch } from '../search/refine';
+import { asSearch, continued } from '../search/refine';
 import type { Range } from '../time';
 import { go, param, type Place } from '../url';
 import { view } from './table/address';
@@ -49,7 +49,7 @@ export function askedBy({ params }: Place): Asked {
   const last = params.get('q') || params.get('from') ? null : lastRange();
   const ofAlert = get('as', '') === 'search';
   return {
-    query: ofAlert ? asSearch(get('q', '')) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
+    query: ofAlert && get('q', '') ? continued(null, asSearch(get('q', ''))) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
     direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
     versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''), column: get('column', ''),
     rule: get(ofAlert && isMetric(get('q', '')) ? 'q' : 'rule', ''), group: get('group', ''),

@@ -4,7 +4,7 @@ import { LineFilter, PipelineStage } from '@grafana/lezer-logql';
 import { isMetric, logPart, parse } from '../logql';
 import { Nearest } from '../nearest';
 import { Restricted } from '../parts';
-import { hasSubsearch, logqlOf, withLog, withoutTerm, withPipes } from '../search/refine';
+import { forTyping, hasSubsearch, logqlOf, withLog, withoutTerm, withPipes } from '../search/refine';
 import { spanText } from '../span';
 import type { Range } from '../time';
 import { plural } from '../units';
@@ -68,7 +68,7 @@ export function Empty({ shown: { tag, typed, asked, query, search, start, end },
       <ul class="choices" key={typed}>
         {meant.map(({ query, changes }) => <Way key={query} query={query} start={start} end={end} label="Apply fix" primary act={() => run(query)}>Did you mean <code>{changes.join(', ')}</code>?</Way>)}
         {others.map(([filter, query]) => <Way key={filter} query={query} start={start} end={end} label="Remove filter" act={() => run(query)}>Without <code>{filter}</code></Way>)}
-        {metric && !search && logPart(asked) && <li><span>The lines behind this query</span><button class="b" onClick={() => run(logPart(asked)!.replace(/\s*\|\s*unwrap[\s\S]*$/, ''))}>Show lines</button></li>}
+        {metric && !search && logPart(asked) && <li><span>The lines behind this query</span><button class="b" onClick={() => run(forTyping([logPart(asked)!.replace(/\s*\|\s*unwrap[\s\S]*$/, '')]))}>Show lines</button></li>}
       </ul>
       {!hasSubsearch(query) && <Nearest key={tag} query={search?.pipes ? withPipes(search.terms) : search ? typed : query} start={start} end={end} unsure={metric || !!search?.pipes} show={move} />}
     </div>

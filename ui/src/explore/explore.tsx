@@ -5,15 +5,15 @@ import { useFeatures } from '../features';
 import { inAddress } from '../instants';
 import { later } from '../later';
 import { lineHash, lineParams, linkedLine, linkTo } from '../links';
-import { addMatcher, addStage, logPart } from '../logql';
+import { addMatcher, addStage, isMetric, logPart } from '../logql';
 import { Notice } from '../parts';
 import { copy } from '../saved/copy';
 import { rowsOf, rowsParam } from '../saved/view';
 import { Chips } from '../search/chips';
-import { hasSubsearch, isPipe, needsRange, withLog, withPipes, withTerm } from '../search/refine';
+import { addition, continued, forTyping, hasSubsearch, isPipe, needsRange, withPipes } from '../search/refine';
 import { isSearch } from '../search/terms';
-import { stagesFor } from './fields/rewritten';
-import { labelTerm, nameText, phrase, termOf } from '../search/write';
+import { narrowed } from './fields/rewritten';
+import { labelTerm, nameText, phrase } from '../search/write';
 import { loadSettings, saveSettings, type Settings } from '../store';
 import { nsToMs, resolveRange } from '../time';
 import { amend, param, place as currentPlace, type Place } from '../url';
@@ -26,7 +26,7 @@ import { useOpenLine } from './lines/openline';
 import { streamSelector } from './lines/scopes';
 import { ask, askedBy, keepRange, type Asked } from './asked';
 import { sum, totals } from './charts/bars';
-import { filtered, stage, type Acts } from './fields/choices';
+import type { Acts } from './fields/choices';
 import { FaultNotice } from './fault';
 import { FieldList } from './fields/fieldlist';
 import { useFocusInResults } from './focus';
@@ -96,6 +96,8 @@ export function Explore({ place }: { place: Place }) {
     // A tail has no end, so it follows the lines before any pipes.
     if (hasSubsearch(translated.logql)) setError(needsRange); else live.start(translated.logql);
   }, [tailed, translated]);
+  // A query that the tail refuses is run, since the error of a run has its position and a fix.
+  useEffect(() => { if (live.state?.reason.startsWith('parse error')) run(); }, [live.state?.reason]);
   // In a narrow window the fields would cover the lines.
   useEffect(() => {
     const room = matchMedia('(min-width: 1101px)'), on = () => setSide(room.matches || askedBy(currentPlace()).tab === 'fields');
@@ -140,8 +142,8 @@ export function Explore({ place }: { place: Place }) {
   };
   const column = (name: string) => change({ columns: settings.columns.includes(name) ? settings.columns.filter((c) => c !== name) : [...settings.columns, name] });
   const shownQuery = live.state ? live.query : (shown?.search?.staged ? shown.search.terms[0] : shown?.asked) ?? search?.logql ?? (isSearch(query) ? '' : query);
-  // Clicks add terms to a search, and start one in an empty bar.
-  const searched = search?.staged ? undefined : search?.terms, source = search?.terms ?? [shownQuery.trim()];
+  // Clicks add terms to a search or a log query, and start a search in an empty bar.
+  const searched = search?.staged ? undefined : search?.terms, source = search?.terms ?? [((isMetric(shownQuery) && logPart(shownQuery)) || shownQuery).trim()];
   const terms = searched ?? (shownQuery ? null : []), show = (q: string) => run(q, { tab: 'lines' });
   const list = live.state ? live.state.entries : context ? around.data?.entries ?? [] : shown?.answer.entries ?? [];
   // The open line may have come from another answer, in which it had another id, or another text.
@@ -149,13 +151,13 @@ export function Explore({ place }: { place: Place }) {
   const acts: Acts = {
     narrow: ({ service, stages }, pipes = search?.pipes?.text.slice(2), tab = 'lines') => {
       const log = logPart(source[0] ?? '') ?? '';
-      const narrowed = terms ? [...terms, service ? labelTerm('service_name', service) : '', stages] : [addStage(service ? addMatcher(log, 'service_name', '=', service) : log, stages)];
-      run(withPipes(narrowed, pipes), { tab, column: '' });
+      const selected = terms ? [...terms, service ? labelTerm('service_name', service) : '', stages] : [addStage(service ? addMatcher(log, 'service_name', '=', service) : log, stages)];
+      run(forTyping(selected, pipes), { tab, column: '' });
     },
     query: shownQuery, apply: (turn) => show(turn(shownQuery)), follow: (id) => show(phrase(id)), columns: settings.columns, column,
-    filter: (op, by, prepare = (q) => q) => show(terms ? withTerm(terms, stagesFor(terms, (log) => filtered(prepare(log), op, by)) || termOf(op, by)) : withLog(search, filtered(prepare(source[0]), op, by))),
+    filter: (op, by, parsers) => show(forTyping(narrowed(source, op, by, parsers), search?.pipes?.text.slice(2))),
     terms: searched, source, pipe: (pipes, tab = 'lines', own = source) => run(withPipes(own, pipes), { tab, column: '' }),
-    adds: (op, by) => (terms ? stagesFor(terms, (log) => filtered(log, op, by)) || termOf(op, by) : stage(shownQuery, op, by)),
+    adds: (op, by) => addition(source, narrowed(source, op, by)),
   };
   const say = (what: string) => { setCopied(what); setTimeout(() => setCopied(''), 4000); };
   const actions: LineActions = {
@@ -176,7 +178,7 @@ export function Explore({ place }: { place: Place }) {
       visit().returns = true;
       setOpen(null);
     },
-    widen: (q, start) => run(q, { range: { from: String(start), to: range.to }, tab: 'lines' }),
+    widen: (q, start) => run(continued(null, q), { range: { from: String(start), to: range.to }, tab: 'lines' }),
     // What all services said up to the first line is where its cause is.
     first: (entry) => run(allServices(shownQuery, entry), { range: { from: String(Math.floor(nsToMs(entry.ts) / 1e3) * 1e3 - 300e3), to: String(Math.ceil(nsToMs(entry.ts) / 1e3) * 1e3 + 1e3) }, marked: entry.ts, hash: lineHash(entry), tab: 'lines', direction: 'backward' }),
   };
@@ -201,12 +203,14 @@ export function Explore({ place }: { place: Place }) {
   const tooLong = !!longestRange(fault?.message);
   // Only its table has the bounds of a histogram, and with them its LogQL.
   const columns = search?.pipes?.histogram && shown?.search === search ? shown.table!.columns : [...search?.pipes?.groups ?? [], ...search?.pipes?.figures ?? []];
+  // The notes on an empty result say why it is empty, which no longer holds once a tail has lines.
+  const isOutdated = list.length > 0 && !shown?.answer.entries.length;
   const preview = useMemo(previews, []);
   return (
     <main class="logs" {...preview}>
       <h1 class="unseen">Search logs</h1>
       <QueryBar asked={asked} piped={search?.pipes && search.text === query ? { search, columns } : undefined} logql={!isSearch(query) ? query : translated?.text === query ? translated.logql : ''} fault={fault} blank={blank} live={live} every={every} refresh={(seconds) => amend({ every: String(seconds || '') })} recent={recent} setRecent={setRecent} text={text} typed={typed} run={run} startLive={startLive} help={() => setPanel(panel === 'help' ? '' : 'help')} helps={panel === 'help'} settings={settings} />
-      {search && !tooLong && <Chips search={live.state ? { ...search, terms: search.terms.filter((term) => !isPipe(term)) } : search} columns={columns} suggests={!!(list.length || shown?.table?.groups || shown?.table?.rows.length || shown?.answer.series.length)} run={run} />}
+      {search && !tooLong && <Chips search={live.state ? { ...search, terms: search.terms.filter((term) => !isPipe(term)), ...(isOutdated && { notes: [], suggestions: [] }) } : search} columns={columns} suggests={!!(list.length || shown?.table?.groups || shown?.table?.rows.length || shown?.answer.series.length)} run={run} />}
       {running && <Progress key={running.tag} run={running} />}
       {fault && <FaultNotice fault={fault} range={range} run={run} />}
       {shown?.answer.warnings.map((w) => <Notice kind="odd" key={w} label="Retry" act={() => setBeat(beat + 1)}>{w}</Notice>)}

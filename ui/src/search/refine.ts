@@ -1,7 +1,7 @@
 // A search that the store has translated, and the searches that clicks make of it.
 import { type Translation, translate } from '../api';
 import { anyError, type Level, levels, onlyErrors, toLevel } from '../level';
-import { parse, selectorOf } from '../logql';
+import { isMetric, selectorOf } from '../logql';
 import { endOfFilters, isSearch, strings } from './terms';
 import { labelTerm } from './write';
 
@@ -84,14 +84,19 @@ export const needsRange =
 export const isPipe = (term: string) => /^\|\s/.test(term) && endOfFilters(term) === 0;
 export const isStage = (term: string) => /^(\|\s|([|!][=~>])[\s"])/.test(term) && !isPipe(term);
 
-// hasStages is true for a run of stages, and for a log query that is more than a selector.
+// hasStages is true for a run of stages, and for a log query that is more than a selector, if only by a comment.
 export const hasStages = (term: string) =>
-  isStage(term) || (!isSearch(term) && /\}\s*\S/.test(term.replace(strings, '""')));
+  isStage(term) || (!isSearch(term) && (term.trim().indexOf('{') > 0 || /\}\s*\S/.test(term.replace(strings, '""'))));
 
 // comparesLabels is true if a stage compares a number. Such a search may find more lines without its pipes, because only
 // before pipes is a comparison false for a value that it cannot read.
 export const comparesLabels = ({ terms }: Search) =>
   terms.some((term) => hasStages(term) && /[<=>]\s*[-+]?\.?\d/.test(term.replace(strings, '""')));
+
+// gapAfter separates a term from the next one. A comment of LogQL would take the rest of its line.
+const gapAfter = (term: string) => (hasStages(term) && /#|\/\//.test(term.replace(strings, '""')) ? '\n' : ' ');
+
+const lastOf = (terms: string[]) => terms.findLast((term) => term && !isPipe(term)) ?? '';
 
 // filtersOf writes some terms. Those that follow stages get a where, so that they see the labels of the stages.
 function filtersOf(terms: string[]): string {
@@ -101,27 +106,38 @@ function filtersOf(terms: string[]): string {
     const last = parts.at(-1);
     if (isStage(term)) {
       if (!last) parts.push(everything);
+      // No stage can directly follow a log query in parentheses.
+      else if (last[0] === '(' && hasStages(last)) parts.push('| where *');
       // Before != or !~, a word would become the name of a field.
-      else if (/^![=~]/.test(term) && !hasStages(last) && !/(\)|[:=<>]\S+)$/.test(last.replace(strings, '""')))
+      else if (/^![=~]/.test(term) && !hasStages(last) && !/([)}]|[:=<>]\S+)$/.test(last.replace(strings, '""')))
         parts[parts.length - 1] = `(${last})`;
       seen.clear();
-      // The filter !> is text unless it follows a stage.
-      parts.push(term.startsWith('!>') && !hasStages(last ?? '') ? `|= "" ${term}` : term);
+      // The filter !> is text unless it follows a stage. After drop or keep, != and !~ would test their last label.
+      const isMisread = hasStages(last ?? '')
+        ? /^![=~]/.test(term) && /\|\s*(drop|keep)\s[^|]*$/.test(last!.replace(strings, '""'))
+        : term.startsWith('!>');
+      parts.push(isMisread ? `|= "" ${term}` : term);
     } else if (!seen.has(term)) {
       if (last && hasStages(last)) parts.push('| where');
       seen.add(term);
       parts.push(term);
     }
   }
-  return parts.join(' ') || everything;
+  return parts.map((part, i) => (i ? gapAfter(parts[i - 1]) : '') + part).join('') || everything;
 }
 
 // withPipes returns the search for some terms with other pipes, or with none.
 export function withPipes(terms: string[], pipes = ''): string {
-  const filters = filtersOf(terms);
-  if (!pipes) return filters;
-  const endsInComment = !isSearch(filters) && parse(filters).resolve(filters.length, -1).name === 'LineComment';
-  return `${filters}${endsInComment ? '\n' : ' '}| ${pipes}`;
+  return filtersOf(terms) + (pipes && `${gapAfter(lastOf(terms))}| ${pipes}`);
+}
+
+// forTyping is withPipes for the result of a click, at whose end the user may type a term. LogQL would take status>=500
+// for a part of a label filter, and refuse it after a parser, so these get a where.
+export function forTyping(terms: string[], pipes = ''): string {
+  const text = withPipes(terms);
+  const last = lastOf(terms);
+  const takesTerm = pipes || !hasStages(last) || isSearch(`${isSearch(text) ? `{a="b"} ${last}` : text} a>1`);
+  return withPipes(takesTerm ? terms : [...terms, everything], pipes);
 }
 
 const joined = (terms: string[]) => withPipes(terms, terms.find(isPipe)?.slice(2));
@@ -130,17 +146,24 @@ const joined = (terms: string[]) => withPipes(terms, terms.find(isPipe)?.slice(2
 export const withLog = (search: Search | null, log: string) => withPipes([log], search?.pipes?.text.slice(2));
 
 // continued writes a log query as a search, if the store has made it from the LogQL of that search by one more matcher
-// and by more stages. Any other query stays as it is.
+// and by more stages. Any other query stays LogQL. Terms can be typed after either.
 export function continued(search: Pick<Search, 'terms' | 'logql' | 'staged'> | null, query: string): string {
-  if (!search || search.staged) return query;
+  if (isMetric(query)) return query;
+  if (!search || search.staged) return forTyping([query]);
   const [selector, own] = [search.logql, query].map((text) => selectorOf(text) ?? '');
   const start = own + search.logql.slice(selector.length);
   const [, name, value] = (own !== selector && /(\w+)="([^"\\]+)"\}$/.exec(own)) || [];
-  if (!query.startsWith(start) || (own !== selector && name !== 'service_name')) return query;
-  return withPipes([...search.terms, name ? labelTerm(name, value) : '', query.slice(start.length).trim()]);
+  if (!query.startsWith(start) || (own !== selector && name !== 'service_name')) return forTyping([query]);
+  return forTyping([...search.terms, name ? labelTerm(name, value) : '', query.slice(start.length).trim()]);
 }
 
 export const withTerm = (terms: string[], ...more: string[]) => joined([...terms, ...more]);
+// addition returns the text that more terms append to a search or a log query, or else the last of them.
+export function addition(terms: string[], more: string[]): string {
+  const [before, after] = [withPipes(terms), withPipes(more)];
+  return (after.startsWith(before) && after.slice(before.length).trim()) || more.at(-1)!;
+}
+
 export const withoutTerm = (terms: string[], term: string) => joined(terms.filter((other) => other !== term));
 
 // levelTerm is the term that the legend of the histogram writes. It is empty for all levels.

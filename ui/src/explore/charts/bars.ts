@@ -8,7 +8,7 @@ import { accessParser } from '../fields/access';
 // Bar counts the lines from start to end, in milliseconds. Bars begin at multiples of the step; the first and the last
 // one end with the range, so that all bars together have just the lines that the query finds. requests says that all lines without a level are
 // requests of access logs. lines is the range of a query for just the lines of the bar.
-export interface Bar { start: number; end: number; lines?: Times; counts: Partial<Record<Level, number>>; serverErrors?: number; requests?: boolean }
+export interface Bar { start: number; end: number; lines?: Times; counts: Partial<Record<Level, number>>; requests?: boolean }
 
 // linesOf returns the range of a query for the lines from one time to another. Where such a time is the bound of a bar, the range has
 // just the lines that the bar has counted.
@@ -42,8 +42,6 @@ export async function loadBars(log: string, start: number, end: number, step: nu
 // levelName is what the legend calls a level. Requests below 500 have no level in the store.
 export const levelName = (level: Level, bars: Bar[]) => (level !== 'unknown' ? level : bars[0].requests ? '1xx–4xx' : 'no level');
 
-export const hasServerErrors = (bars?: Bar[] | null) => !!bars?.some((bar) => bar.serverErrors);
-
 async function countLevels(log: string, by: string, start: number, end: number, step: number, tags: string, signal: AbortSignal): Promise<Counted> {
   const bars = cut({ start, end }, step).map((lines): Bar => ({ start: Math.floor(lines.start), end: Math.floor(lines.end), lines, counts: {} }));
   const { series, warnings } = await loadSteps(`sum by (${by}) (count_over_time(${log} | drop __error__, __error_details__ [$__step]))`, { start, end }, step, tags, signal);
@@ -56,7 +54,6 @@ async function countLevels(log: string, by: string, start: number, end: number, 
       const bar = byEnd.get(Math.round(t * 1e3));
       if (!bar) continue;
       bar.counts[level] = (bar.counts[level] ?? 0) + Number(n);
-      if (Number(metric.__status__) >= 500) bar.serverErrors = (bar.serverErrors ?? 0) + Number(n);
     }
   }
   return { bars: bars.map((bar) => ({ ...bar, requests })), warnings };

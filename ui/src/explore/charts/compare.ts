@@ -9,7 +9,7 @@ import type { Asked } from '../asked';
 import { useLoad } from '../load';
 import { loadBars, type Bar } from './bars';
 import { loadByTime } from './bytime';
-import { allLevels } from '../fields/levels';
+import { ofAllLevels } from '../fields/levels';
 
 export const versusText = (versus: Asked['versus'], times: Times) =>
   (versus === 'yesterday' ? shiftText(versus, times).replace('the s', 'S') : `Previous ${spanText(times.end - times.start)}`);
@@ -29,7 +29,7 @@ async function loadBefore(shown: Shown, versus: Asked['versus'], signal: AbortSi
     return { course: { ...found, series, points: found.points!.map(moved), partial }, problems: found.warnings };
   }
   if (!log) return {};
-  const { bars, warnings } = await loadBars(allLevels(log), times.start, times.end, step, 'Source=logvolhist', signal);
+  const { bars, warnings } = await loadBars(await ofAllLevels(shown, signal), times.start, times.end, step, 'Source=logvolhist', signal);
   return { bars: bars.map((b) => ({ ...b, start: b.start + by, end: b.end + by })), problems: warnings };
 }
 

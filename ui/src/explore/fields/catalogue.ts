@@ -1,13 +1,12 @@
 // The labels and fields that the lines of a query have in its whole time range, and the LogQL that reads them.
 import { type Field as Detected, json, labelNames, ns, queryRange, warningsOf } from '../../api';
 import { addFirst, addStage, quote, selectorOf } from '../../logql';
-import { searchesIn, withoutSearches, withPipes } from '../../search/refine';
-import { isSearch } from '../../search/terms';
+import { searchesIn, withoutSearches } from '../../search/refine';
 import { fieldText } from '../../search/write';
 import { accessFields, accessNames, accessParser, onlyRequests } from './access';
-import { rewritesLines, type Value, withParser } from './clicks';
+import { type Value, withParser } from './clicks';
 import { fieldsIn, searched } from './fields';
-import { stagesFor } from './rewritten';
+import { withStages } from './rewritten';
 
 export interface Field {
   // name is the field's name in LogQL, and title its name in the lines. id identifies the field in the address.
@@ -72,12 +71,8 @@ export const withParsers = (query: string, fields: Field[]) =>
 
 // reading prepares the terms of a search for a pipe that reads a field. Pipes look at the original entry, so the field
 // of a line that LogQL has rewritten needs its parser.
-export function reading(terms: string[], field?: Field | null): string[] {
-  if (!field) return terms;
-  const parsed = (log: string) => withParsers(log, [field]);
-  if (isSearch(withPipes(terms))) return [...terms, stagesFor(terms, parsed)];
-  return terms.map((term) => (!isSearch(term) && rewritesLines(term) ? parsed(term) : term));
-}
+export const reading = (terms: string[], field?: Field | null) =>
+  field ? withStages(terms, (log) => withParsers(log, [field])) : terms;
 
 // asInPipes reads a part of a request as the pipes of a search do, so that a click on its figures finds the same column.
 // Outlines have the status, and a duration beside another field of that name must be the request's.

@@ -1,13 +1,13 @@
 // What the menus of a line offer, with the search term or LogQL that each choice writes.
 import type { Entry } from '../../api';
-import { quote } from '../../logql';
 import { copy as copyText } from '../../saved/copy';
 import { withTerm } from '../../search/refine';
 import { fieldText, labelTerm, phrase, termOf } from '../../search/write';
 import services from '../../servicelabels.json';
 import { plain } from '../lines/ansi';
 import { accessFields } from './access';
-import { conversion, countBy, countText, draw, filterText, filterValue, isIdentifier, parserStage, titleOf, valuesOf, valueStage, type Op, type Value } from './clicks';
+import { conversion, countBy, countText, draw, isIdentifier, titleOf, valuesOf, type Op, type Value } from './clicks';
+import { narrowed } from './rewritten';
 import type { Choice } from '../menu';
 
 // Selection narrows lines to one service, if it names one, and then by stages of LogQL.
@@ -17,9 +17,8 @@ export interface Acts {
   // query is the LogQL that gave the lines; apply runs the LogQL that it is turned into.
   query: string;
   apply: (change: (query: string) => string) => void;
-  // filter narrows the lines by a word or by a value: by terms while the bar holds a search, else by LogQL. prepare adds
-  // the parsers that the LogQL needs beyond the value's own. adds is the text that filter would write, for data-adds.
-  filter: (op: Op, by: Value | string, prepare?: (query: string) => string) => void;
+  // filter narrows the lines by a word or by a value, as narrowed does. adds is the text that it would write, for data-adds.
+  filter: (op: Op, by: Value | string, parsers?: (query: string) => string) => void;
   adds: (op: Op, by: Value | string) => string;
   // narrow adds a selection to the search or the LogQL in the bar. The pipes stay, unless it is given others.
   narrow: (by: Selection, pipes?: string, tab?: string) => void;
@@ -36,19 +35,6 @@ export interface Acts {
 
 const short = (text: string) => { const t = plain(text).replace(/\s+/g, ' '); return t.length > 40 ? t.slice(0, 39) + '…' : t; };
 export const copy = (text: string) => copyText(plain(text));
-
-// stage writes a filter as it will stand in the query, with the parser if that comes along.
-export function stage(query: string, op: Op, v: Value | string): string {
-  if (typeof v === 'string') return `${op === '=' ? '|=' : op} ${quote(short(v))}`;
-  const filter = valueStage(op, { ...v, value: short(v.value) });
-  if (v.from === 'label' && op.endsWith('=')) return `{${filter.slice(2)}}`;
-  const bare = filterValue(query, op, { ...v, from: 'parsed' }).length;
-  return `${filterValue(query, op, v).length > bare ? `${parserStage(v)} ` : ''}${filter}`;
-}
-
-// filtered is the LogQL with that filter.
-export const filtered = (query: string, op: Op, by: Value | string) =>
-  (typeof by === 'string' ? filterText(query, op === '=' ? '|=' : '!=', by) : filterValue(query, op, by));
 
 const filterChoice = (icon: Choice['icon'], text: string, op: Op, by: Value | string, acts: Acts): Choice =>
   ({ icon, text, code: acts.adds(op, by), act: () => acts.filter(op, by) });
@@ -104,7 +90,7 @@ export function wordChoices(e: Entry, word: string, acts: Acts): Choice[] {
     ...(field ? filters(e, field, acts) : []),
     { icon: 'search', text: `Filter for “${short(word)}”`, ...filter('=') },
     { icon: 'equal-not', text: `Filter out “${short(word)}”`, ...filter('!=') },
-    { icon: 'chart-column', text: 'Count matching lines over time', code: isSearch ? '| stats count()' : 'sum(count_over_time(…))', act: () => (isSearch ? acts.pipe('stats count()', 'chart', [...acts.source, adds('=')]) : apply((q) => countText(q, word))) },
+    { icon: 'chart-column', text: 'Count matching lines over time', code: isSearch ? '| stats count()' : 'sum(count_over_time(…))', act: () => (isSearch ? acts.pipe('stats count()', 'chart', needsTerm ? [...acts.source, adds('=')] : narrowed(acts.source, '=', word)) : apply((q) => countText(q, word))) },
     { icon: 'copy', text: 'Copy word', act: () => copy(word) },
   ];
 }

@@ -1,5 +1,5 @@
 // What clicks on a line make of the query. It is written as one would type it, so that people learn the language.
-import { DecolorizeExpr, Json, LabelParser, LineFilter, LineFormatExpr, Logfmt, LogfmtParser, PipelineStage, Selector, Unpack } from '@grafana/lezer-logql';
+import { DecolorizeExpr, Json, LabelParser, LineFormatExpr, Logfmt, LogfmtParser, PipelineStage, Unpack } from '@grafana/lezer-logql';
 import type { SyntaxNode } from '@lezer/common';
 import type { Entry } from '../../api';
 import { addMatcher, addStage, logPart, parse, quote } from '../../logql';
@@ -47,9 +47,6 @@ const rewrites = (stage: SyntaxNode) => stage.getChild(LineFormatExpr) ?? stage.
 
 export const rewritesLines = (log: string) => stages(log).some(rewrites);
 
-// parserStage is the stage that extracts a value, or is empty if the value needs none.
-export const parserStage = ({ name, from, stage }: Value) => stage || (from === 'access' ? accessParser(name) : from === 'json' || from === 'logfmt' ? `| ${from}` : '');
-
 // withParser adds the parser unless the query has it already, behind the last stage that changes lines.
 export function withParser(text: string, { name, from, stage }: Value): string {
   // Parsers replace no value, so the stage of a pair in brackets goes before logfmt, which would keep the bracket.
@@ -66,29 +63,6 @@ export function withParser(text: string, { name, from, stage }: Value): string {
 }
 
 export type Op = '=' | '!=' | '>' | '<';
-
-// valueStage is the label filter for a value. Lines whose value is no number would pass a comparison with an error.
-export const valueStage = (op: Op, { name, value }: Value) =>
-  (op.endsWith('=') ? `| ${name}${op}${quote(value)}` : `| ${name} ${op} ${value.replace(/^\+|\s/g, '')} | __error__=""`);
-
-export function filterValue(text: string, op: Op, v: Value): string {
-  if (v.from === 'label' && op.endsWith('=')) return addMatcher(text, v.name, op, v.value);
-  const stage = valueStage(op, v);
-  text = withParser(text, v);
-  return text.includes(stage) ? text : addStage(text, stage);
-}
-
-// filterText puts the filter before the parsers, where it is fastest, unless a stage before them changes the lines.
-export function filterText(text: string, op: '|=' | '!=', word: string): string {
-  const stage = `${op} ${quote(word)}`;
-  if (text.includes(stage)) return text;
-  const all = stages(text);
-  if (all.some(rewrites)) return addStage(text, stage);
-  const last = all.findLast((_s, i) => all.slice(0, i + 1).every((x) => x.firstChild?.getChild(LineFilter))) ?? null;
-  let at = last?.to ?? 0;
-  if (!at) parse(text).iterate({ enter: (n) => { if (!at && n.type.id === Selector) at = n.to; } });
-  return at ? `${text.slice(0, at)} ${stage}${text.slice(at)}` : addStage(text, stage);
-}
 
 // withoutIds takes out what keeps the lines of one request only. A chart of them would be a single point.
 export function withoutIds(text: string): string {
@@ -116,7 +90,7 @@ export function countBy(text: string, v: Value, e?: Entry): string {
   return `topk(10, sum by (${v.name}) (count_over_time(${log} [$__step])))`;
 }
 
-export const countText = (text: string, word: string) => `sum(count_over_time(${filterText(logPart(text) ?? text, '|=', word)} [$__step]))`;
+export const countText = (text: string, word: string) => `sum(count_over_time(${logPart(text) ?? text} |= ${quote(word)} [$__step]))`;
 
 // conversion names the function that reads a number with its unit, '' for a plain number, null for what is no number.
 export function conversion(value: string): '' | 'duration' | 'bytes' | null {

@@ -24,6 +24,7 @@ export function whenKnown(log: string, act: (fields: Field[]) => void) {
 }
 
 // useFields loads the catalogue of a log query. The labels come first. Without a query it has the labels of all streams.
+// The former catalogue stays while the next one loads, so the result names its own log query.
 export function useFields(log: string, { start, end, tag }: Scope) {
   const key = `${tag} ${log}`;
   const request = () => {
@@ -36,8 +37,8 @@ export function useFields(log: string, { start, end, tag }: Scope) {
     return latest;
   };
   const labels = useLoad(() => request().labels, [key]);
-  const all = useLoad(() => request().all, [key]);
-  return { fields: labels.data ?? [], warnings: [], ...all, ...all.data };
+  const all = useLoad(async () => ({ ...(await request().all), log }), [key]);
+  return { fields: labels.data ?? [], warnings: [], log, ...all, ...all.data };
 }
 
 interface Props {

@@ -1,8 +1,9 @@
-// The level filter that the legend of the histogram writes into the query.
-import { LineFilter, PipelineStage, Selector } from '@grafana/lezer-logql';
-import { storedAs, toLevel, type Level } from '../../level';
-import { parse } from '../../logql';
-import { levelsOf, levelTerm, withLevels, withLog } from '../../search/refine';
+// The levels that the legend of the histogram shows as chosen. It writes a term, and also reads a filter of LogQL.
+import { PipelineStage } from '@grafana/lezer-logql';
+import { toLevel, type Level } from '../../level';
+import { logPart, parse } from '../../logql';
+import { addition, isPipe, levelsOf, levelTerm, logqlOf, withLevels } from '../../search/refine';
+import { isSearch } from '../../search/terms';
 import type { Shown } from '../shown';
 
 const stage = /^\|\s*(?:detected_level|level)\s*(?:=~?)\s*["`]([a-zA-Z|]+)["`]$/;
@@ -34,38 +35,19 @@ export function allLevels(text: string): string {
   return at ? text.slice(0, at.from).trimEnd() + (text.slice(at.to).trim() ? ' ' + text.slice(at.to).trimStart() : '') : text;
 }
 
-export const levelFilter = (levels: Level[], name = 'detected_level') => {
-  const all = levels.map((l) => storedAs[l] ?? l).join('|');
-  return `${name}${all.includes('|') ? '=~' : '='}"${all}"`;
-};
-
-// levelStage keeps some levels. With access, the responses of 5xx in access logs count as errors, and not as unknown.
-export function levelStage(levels: Level[], name?: string, access = false): string {
-  const differs = access && !name && (levels.includes('error') || levels.includes('unknown'));
-  return differs ? `| __search__=~"? ${levelTerm(levels)}"` : `| ${levelFilter(levels, name)}`;
+// legendOf says which levels a result keeps, and writes the search for other levels.
+export function legendOf({ search, asked }: Pick<Shown, 'search' | 'asked'>) {
+  const [first = '', ...rest] = search?.terms ?? [asked.trim()], isLog = !isSearch(first);
+  const terms = [isLog ? allLevels(first) : first, ...rest];
+  const kept = terms.map(levelsOf).find(Boolean) ?? (isLog ? levelsIn(first) : null);
+  return { kept, terms, adds: (level: Level) => addition(terms, [...terms, levelTerm([level])]) };
 }
 
-// onlyLevels keeps these levels, or all for an empty list. The filter stands before the parsers, where it is fastest.
-export function onlyLevels(text: string, levels: Level[], name?: string, access = false): string {
-  const bare = allLevels(text);
-  if (!levels.length) return bare;
-  let at = 0, filters = true;
-  parse(bare).iterate({
-    enter: (n) => {
-      if (n.type.id === Selector && !at) at = n.to;
-      if (n.type.id === PipelineStage && filters) { if (n.node.firstChild?.getChild(LineFilter)) at = n.to; else filters = false; }
-    },
-  });
-  return `${bare.slice(0, at)} ${levelStage(levels, name, access)}${bare.slice(at)}`;
-}
-
-// legendOf says which levels a result keeps, what a click on a level adds to the bar, and the query for other levels.
-export function legendOf({ search, asked, answer: { entries } }: Shown, access: boolean) {
-  if (search && !search.staged) return { kept: search.terms.map(levelsOf).find(Boolean) ?? null, adds: (level: Level) => levelTerm([level]), only: (levels: Level[]) => withLevels(search.terms, levels) };
-  // Lines that came before levels were found have them in a label.
-  const name = entries.length && entries.every((e) => !e.meta.structuredMetadata?.detected_level && !e.labels.detected_level && e.labels.level) ? 'level' : undefined;
-  const log = search?.terms[0] ?? asked;
-  return { kept: levelsIn(log), adds: (level: Level) => levelStage([level], name, access), only: (levels: Level[]) => withLog(search, onlyLevels(log, levels, name, access)) };
+// ofAllLevels returns the log query of a result without the levels that it keeps, since the legend counts them all.
+export async function ofAllLevels({ search, query, start, end }: Pick<Shown, 'search' | 'query' | 'start' | 'end'>, signal: AbortSignal) {
+  const { kept, terms } = legendOf({ search, asked: query });
+  // Comparisons are stricter before any pipe, and this one costs no lookups.
+  return logPart(kept ? await logqlOf(withLevels(terms.map((term) => (isPipe(term) ? '| limit 1' : term)), []), start, end, signal) : query)!;
 }
 
 // turned is what a click on a level makes of those that are shown: only it, once more all, and with Ctrl it alone changes.

@@ -94,7 +94,7 @@ export function TopValues({ field, loaded, find, acts, leave }: Props) {
   const listed = all || find ? matching : matching.slice(0, top);
   const filter = (op: '=' | '!=', value: string) => ({
     'data-adds': acts.adds(op, clicked(field, value)),
-    onClick: () => acts.filter(op, clicked(field, value), (query) => query && withParsers(query, [field])),
+    onClick: () => acts.filter(op, clicked(field, value), (query) => withParsers(query, [field])),
   });
   const table = () => {
     acts.pipe(`stats count() by ${pipeName(field)} | sort count() desc`, 'lines', reading(acts.source, field));
