@@ -22,7 +22,7 @@ function tailed(t, answer) {
   });
   const ended = Promise.withResolvers();
   const seen = { sockets, ended: ended.promise };
-  new Tail('{a="b"}', (state) => {
+  seen.tail = new Tail('{a="b"}', (state) => {
     seen.state = state;
     if (state.status === 'ended') ended.resolve();
   });
@@ -49,6 +49,20 @@ test('after a break a tail gets late lines, repeats none, and says that some may
   t.mock.timers.tick(100);
   assert.deepEqual(tail.state.entries.map(({ line }) => line).sort(), ['age 0', 'age 1000', 'age 2000', 'age 5000']);
   assert.equal(tail.state.gap, now);
+});
+
+test('a break lets no line into a paused tail, and resuming says that it is connecting', (t) => {
+  const seen = tailed(t);
+  const [socket] = seen.sockets;
+  socket.onopen();
+  send(socket, 2000);
+  t.mock.timers.tick(100);
+  seen.tail.paused = true;
+  send(socket, 1000);
+  socket.onclose({ code: 1006 });
+  assert.deepEqual([seen.state.status, seen.state.entries.length], ['connecting', 1]);
+  seen.tail.resume();
+  assert.deepEqual([seen.state.status, seen.state.entries.length], ['connecting', 2]);
 });
 
 test('a tail ends with the error of a query that the store refuses', async (t) => {

@@ -38,7 +38,7 @@ export function Live({ live: { state, query, paused, pause, stop, on }, settings
   return (
     <>
       <div class="tools livebar">
-        <strong class={`pulse ${paused ? 'paused' : state.status}`}>{state.status === 'live' ? (paused ? 'Paused' : 'Live') : !on ? `Ended at ${local(state.at).slice(11)}` : 'Connecting…'}</strong>
+        <strong class={`pulse ${paused ? 'paused' : state.status}`}>{state.status === 'live' ? (paused ? 'Paused' : 'Live') : !on ? `Ended at ${local(state.at).slice(11)}` : state.gap ? 'Reconnecting…' : 'Connecting…'}</strong>
         <span class="quiet">{count(state.entries.length)} {state.entries.length === 1 ? 'line' : 'lines'}</span>
         {state.dropped > 0 && <span class="bad" role="status">{plural(state.dropped, 'line')} dropped: lines arrived too fast</span>}
         {state.forgotten > 0 && <span class="quiet">{plural(state.forgotten, 'older line')} discarded</span>}

@@ -25,6 +25,9 @@ export class Tail {
   private gap = 0;
   // known has the lines that come once more after a break.
   private known = new Set<string>();
+  private status: TailState['status'] = 'connecting';
+  // shown is what the screen has, which a pause holds.
+  private shown = { entries: this.entries, dropped: 0, forgotten: 0 };
   paused = false;
 
   constructor(private query: string, private changed: (s: TailState) => void) { this.tell('connecting', ''); this.connect(); }
@@ -55,7 +58,7 @@ export class Tail {
         setTimeout(() => { if (!this.closed) this.connect(); }, 1000 * Math.min(3, this.retries));
         return;
       }
-      this.tell('ended', e.reason || (e.code === 1006 ? 'Connection lost' : `Connection closed with code ${e.code}`));
+      this.end(e.reason || (e.code === 1006 ? 'Connection lost' : `Connection closed with code ${e.code}`));
     };
   }
 
@@ -76,14 +79,16 @@ export class Tail {
     this.forgotten += Math.max(0, this.entries.length - kept);
     this.entries.length = Math.min(this.entries.length, kept);
     // Frames come faster than anybody reads: the screen is told ten times a second.
-    this.waiting ??= window.setTimeout(() => { this.waiting = undefined; if (!this.paused) this.tell('live', ''); }, 100);
+    this.waiting ??= window.setTimeout(() => { this.waiting = undefined; if (!this.paused) this.tell(this.status, ''); }, 100);
   }
 
   private tell(status: TailState['status'], reason: string) {
-    this.changed({ entries: this.entries, dropped: this.dropped, forgotten: this.forgotten, gap: this.gap, status, reason, at: status === 'ended' ? Date.now() : 0 });
+    this.status = status;
+    if (!this.paused || status === 'ended') this.shown = { entries: this.entries, dropped: this.dropped, forgotten: this.forgotten };
+    this.changed({ ...this.shown, gap: this.gap, status, reason, at: status === 'ended' ? Date.now() : 0 });
   }
 
-  resume() { this.paused = false; this.tell('live', ''); }
+  resume() { this.paused = false; this.tell(this.status, ''); }
 
   // end closes the connection, and what came in stays to be looked at; after stop nothing more is told.
   end(reason = '') { this.stop(); this.tell('ended', reason); }
