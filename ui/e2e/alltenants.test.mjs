@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { newPage, open, store } from './browser.mjs';
+import { nano, newPage, open, push, shot, store } from './browser.mjs';
+
+const viewport = { width: Number(process.env.UI_WIDTH ?? 1280), height: 900 };
 
 test('Operate shows and stops the query of another tenant', async () => {
   const query = '{app="payroll"}';
@@ -16,6 +18,45 @@ test('Operate shows and stops the query of another tenant', async () => {
   assert.match(await row.getByRole('link').getAttribute('href'), /tenant=red/);
   await row.getByRole('button', { name: 'Stop' }).click();
   await closed;
+  await page.context().close();
+});
+
+test('an admin without a tenant sees the tails of all tenants, and whose they are', async () => {
+  const tail = new WebSocket(`${store}/loki/api/v1/tail?${new URLSearchParams({ tenant: 'red', query: '{a="b"}' })}`);
+  await once(tail, 'open');
+  const page = await newPage({ viewport });
+  await open(page, 'queries');
+  await page.locator('#queries td', { hasText: /^live tail by 127\.0\.0\.1 red$/ }).waitFor({ state: 'attached' });
+  await shot(page, 'all-tails');
+  tail.close();
+  await page.context().close();
+});
+
+test('the form suggests several tenants only if the store takes them', async () => {
+  const page = await newPage({ viewport });
+  await open(page, 'explore');
+  const form = page.getByRole('form', { name: 'Tenant' });
+  await form.getByLabel('Tenant', { exact: true }).fill('red|blue');
+  await form.getByText('Enter one tenant.').waitFor();
+  await shot(page, 'all-one-tenant');
+  assert.ok(await form.getByRole('button', { name: 'Show logs' }).isDisabled());
+  assert.equal(await form.getByText('To query several tenants, enter').count(), 0);
+  await page.context().close();
+});
+
+test('the usage of one tenant does not stand under all tenants after a failed load', async () => {
+  await push({ app: 'lamp' }, [[nano(Date.now()), 'on']], { 'X-Scope-OrgID': 'blue' });
+  const page = await newPage({ viewport });
+  await open(page, 'usage?tenant=blue');
+  const figures = page.getByRole('region', { name: 'Refused and dropped lines' });
+  await figures.waitFor();
+  await page.route('**/usage?*', (route) => route.abort());
+  await page.getByRole('button', { name: 'Refresh' }).click();
+  await page.getByText('Showing data from').waitFor();
+  await page.getByRole('button', { name: 'All tenants' }).click();
+  await figures.waitFor({ state: 'detached' });
+  await page.getByText('Failed to load the usage.').waitFor();
+  await shot(page, 'all-usage-failed');
   await page.context().close();
 });
 

@@ -14,6 +14,7 @@ test('who has named no tenant is asked for it, and may name several', async () =
   await form.getByText('has its own logs.').waitFor();
   await form.getByRole('button', { name: 'red' }).waitFor();
   await form.getByText('auth_enabled: false').waitFor();
+  await form.getByText('To query several tenants, enter blue|red.').waitFor();
   await shot(page, 'tenant');
   assert.equal(await page.evaluate(() => document.activeElement.id), 'tenant');
   await page.keyboard.type('blue');

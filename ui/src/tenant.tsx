@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { json, tenant, tenantWanted, url } from './api';
+import { useLoad } from './explore/load';
 import { useFeatures } from './features';
 import { Icon } from './icons/icon';
 import { parts } from './operate/parts';
@@ -54,6 +55,10 @@ export function TenantForm({ close }: { close: () => void }) {
     };
     load().catch(() => undefined);
   }, []);
+  // The store has no way to name this setting before a tenant is chosen, so it is tried.
+  const two = known.length > 1 ? known.slice(0, 2).join('|') : 'a|b';
+  const several = useLoad((signal) => fetch(url('/logstore/api/v1/queries'), { signal, redirect: 'manual', headers: { 'X-Scope-OrgID': two } }).then(async (res) => res.ok || (await res.text()).trim()), [two]).data;
+  const isRefused = several === 'multiple org IDs present' && /\S\s*\|\s*\S/.test(ids);
   const user = <>{features?.user && <p>Signed in as <b>{features.user}</b>{features.proxy && ' through your organization’s sign-in'}.</p>}<Restricted>You see only the streams that your label policy allows. Rules, alerts and team queries are not available. Ask your administrator for more access.</Restricted></>;
   // A user of a sign-in proxy has nothing to type, unless all tenants are allowed.
   const own = features?.tenants?.includes('*') ? undefined : features?.tenants;
@@ -76,12 +81,13 @@ export function TenantForm({ close }: { close: () => void }) {
       <p>
         <label for="tenant">Tenant</label>{' '}
         <input id="tenant" ref={(el) => { if (el && !el.dataset.seen) { el.dataset.seen = '1'; el.focus(); } }} value={ids} autocomplete="off" spellcheck={false} aria-describedby="several" onInput={(e) => setIds(e.currentTarget.value)} />{' '}
-        <button class="b primary" disabled={!isValid}>Show logs</button>{' '}
+        <button class="b primary" disabled={!isValid || isRefused}>Show logs</button>{' '}
         {(features || tenant.get()) && <button type="button" class="b" onClick={close}>Cancel</button>}
       </p>
       {!isValid && <Notice kind="bad">A tenant’s name can have only the letters a to z and A to Z, digits, and <code>! - _ . * ' ( )</code></Notice>}
       {known.length > 0 && <p class="known">Known tenants: {known.slice(0, 50).map((id) => <button type="button" class="b" key={id} onClick={() => choose(id)}>{id}</button>)}</p>}
-      <p class="quiet" id="several">To query several tenants, enter <code>{known.length > 1 ? known.slice(0, 2).join('|') : 'a|b'}</code>. This requires <code>querier.multi_tenant_queries_enabled</code>.</p>
+      {isRefused && <Notice kind="bad">Enter one tenant. To query several, the store needs <code>querier.multi_tenant_queries_enabled</code>.</Notice>}
+      <p class="quiet" id="several">{several === true && <>To query several tenants, enter <code>{two}</code>.</>}</p>
     </form>
   );
 }

@@ -1,4 +1,4 @@
-import { json, LokiError, url } from '../api';
+import { json, LokiError, noTenant, url } from '../api';
 import { loadFeatures, useFeatures } from '../features';
 import { local } from '../time';
 import { bytes, seconds } from '../units';
@@ -15,11 +15,12 @@ async function requestFor(tenant: string, path: string, init: RequestInit) {
   return res;
 }
 
-// An admin also gets the queries of other tenants, if the store and its gateway allow that.
+// An admin also gets the queries of other tenants, if the store and its gateway allow that, even before choosing a tenant.
 async function loadQueries(signal: AbortSignal) {
-  const own = (await json<{ queries?: Running[] }>('/logstore/api/v1/queries', {}, signal)).queries ?? [], { admin, tenant } = await loadFeatures();
-  const all: Running[] = admin && tenant ? await requestFor('*', '/logstore/api/v1/queries', { signal }).then(async (res) => (await res.json()).queries, (e) => (e.refused ? [] : Promise.reject(e))) : [];
-  return [...all, ...own.filter((q) => !all.some((other) => other.id === q.id))];
+  const { admin, tenant } = await loadFeatures().catch((e) => (e.message === noTenant ? { admin: true, tenant: '*' } : Promise.reject(e)));
+  const all: Running[] | null = admin && tenant ? await requestFor('*', '/logstore/api/v1/queries', { signal }).then(async (res) => (await res.json()).queries, (e) => (e.refused ? null : Promise.reject(e))) : null;
+  const own = await json<{ queries?: Running[] }>('/logstore/api/v1/queries', {}, signal).then(({ queries }) => queries ?? [], (e) => (all && e.message === noTenant ? [] : Promise.reject(e)));
+  return [...all ?? [], ...own.filter((q) => !all?.some((other) => other.id === q.id))];
 }
 
 export const useQueries = () => usePoll((s) => orNone(loadQueries(s), []), 2000);
@@ -38,7 +39,7 @@ const span = (q: Running) => (q.start === q.end ? `at ${local(Date.parse(q.end))
 export function QueriesPart({ poll }: { poll: Poll<Running[]> }) {
   const stop = async (q: Running) => { await requestFor(q.tenant, `/logstore/api/v1/queries/${encodeURIComponent(q.id)}`, { method: 'DELETE' }).catch(showRefusal); poll.again(); };
   const all = poll.data ?? [], features = useFeatures(), mayStop = features?.manage !== false;
-  const tenants = !!features?.tenant && all.some((q) => q.tenant !== features.tenant);
+  const tenants = (!features || !!features.tenant) && all.some((q) => q.tenant !== features?.tenant);
   return (
     <Section id="queries" title="Running queries" scope="read" poll={poll}>
       {all.length === 0 ? <p class="none">No running queries.</p> : (
@@ -46,7 +47,7 @@ export function QueriesPart({ poll }: { poll: Poll<Running[]> }) {
           {all.map((q) => (
             <tr key={q.id}>
               <td><a class="cut" href={address('explore', { q: q.query, from: String(Date.parse(q.start)), to: String(Date.parse(q.end)), ...(tenants && { tenant: q.tenant }) })} title={`${q.query}\n${span(q)}`}><code>{q.query}</code></a></td>
-              <td title={q.source}>{asker(q.source)}{tenants && <span class="quiet"> {q.tenant}</span>}</td><td class="num">{q.queued ? 'queued ' : ''}{seconds(Math.max(0, (Date.now() - Date.parse(q.since)) / 1e3))}</td><td class="num">{bytes(q.bytes_read)}</td>
+              <td title={q.source}>{q.type === 'tail' && `live tail${q.source ? ' by ' : ''}`}{asker(q.source)}{tenants && <span class="quiet"> {q.tenant}</span>}</td><td class="num">{q.queued ? 'queued ' : ''}{seconds(Math.max(0, (Date.now() - Date.parse(q.since)) / 1e3))}</td><td class="num">{bytes(q.bytes_read)}</td>
               <td class="num">{mayStop && <button type="button" class="b" onClick={() => stop(q)}>Stop</button>}</td>
             </tr>
           ))}
