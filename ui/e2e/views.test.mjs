@@ -6,3 +6,4 @@ import './views/nearest.mjs';
 import './views/scope.mjs';
 import './views/alert.mjs';
 import './views/typed.mjs';
+import './views/failures.mjs';

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Name } from '../parts';
-import { type Audit, factsOf } from '../saved/audit';
+import { type Audit, factsOf, inZone } from '../saved/audit';
 import { durationMs } from '../saved/rule';
 import { useTestAlert } from '../saved/testalert';
 import { withTypedSearches } from '../search/refine';
@@ -112,8 +112,8 @@ export function RuleRows({ rule, namespace, group, index, found, children }: Pro
         under('Its alerts keep firing if the query fails or data is missing.')}
       {missed.length > 0 && under(<div class="history">Not delivered: {missed.map(incidentLink)}</div>, 'doubt')}
       {rule.warning && under(`Warning: ${rule.warning}.`, 'doubt')}
-      {found?.warnings.map((warning) => under(warning, 'doubt'))}
-      {found && under(`${found.summary ?? ''} ${factsOf(found)}`, 'quiet')}
+      {found?.warnings.map((warning) => under(inZone(warning), 'doubt'))}
+      {found && under(`${inZone(found.summary ?? '')} ${factsOf(found)}`, 'quiet')}
       {wholeHistory && under(<div class="history">Fired before: {earlier.map(incidentLink)}</div>)}
     </>
   );

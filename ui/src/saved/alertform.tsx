@@ -194,7 +194,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
         <div class="scroll">
           <label>
             Name
-            <input required value={typedName} onInput={(e) => amend({ name: e.currentTarget.value })} />
+            <input required value={typedName.trimStart()} onInput={(e) => amend({ name: e.currentTarget.value })} />
           </label>
           <label>
             Query
@@ -290,7 +290,7 @@ function Fields({ query, range, edit, close, original }: Props & { original?: Me
                   “None” if one line should be enough.
                 </Notice>
               )}
-              {(when === 'below' || when === 'where') && rule?.op?.[0] === '<' && (
+              {(when === 'below' || when === 'where') && rule?.op?.[0] === '<' && !/or vector\(0/.test(expr) && (
                 <p class="small quiet">
                   A group without lines has no value, so it is never below the threshold. To be alerted when a service
                   or a job stops logging, use “Has not logged for”.

@@ -1,15 +1,16 @@
 // How an alert would have behaved in a past time range.
 import { useMemo } from 'preact/hooks';
-import type { Labels, Series } from '../api';
+import { keyOf, type Labels, type Series } from '../api';
 import { unitNamed, written } from '../explore/charts/measure';
+import { useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
 import { Axis } from '../parts';
 import { spanText } from '../span';
 import { emptyGroup } from '../text';
 import { local } from '../time';
 import { useZone } from '../zone';
-import type { Audit } from './audit';
-import type { Meaning } from './meaning';
+import { type Audit, inZone } from './audit';
+import { loadValues, type Meaning } from './meaning';
 import './alerttrial.css';
 
 interface Props {
@@ -148,7 +149,7 @@ function verdict({ rule, found }: Props) {
   if (!found) return 'Checking…';
   const { replayed, firings = [], summary = 'The replay failed.' } = found;
   const last = firings.at(-1);
-  if (!replayed || !last) return summary;
+  if (!replayed || !last) return inZone(summary);
   const once = replayed.count === 1;
   const names = [...new Set(firings.map(({ labels }) => nameOf(labels, rule)))];
   const side = { '>': 'above', '<': 'below' }[rule.op ?? ''];
@@ -166,19 +167,44 @@ function verdict({ rule, found }: Props) {
   );
 }
 
+// useFired adds the values at which the rule has fired, for each minute. A whole burst may lie between two longer steps.
+function useFired({ rule, series, found, step }: Props) {
+  const times = found?.firings?.flatMap(({ from, to }) => [from, to].map(Date.parse)) ?? [];
+  const { data, loading } = useLoad(
+    async (signal) => {
+      if (!times.length || step <= 60e3 || ['none', 'silent'].includes(rule.form.when!)) return [];
+      const range = { start: Math.min(...times), end: Math.max(...times), step: 60e3 };
+      return (await loadValues(rule, rule.expr, range, signal)).series;
+    },
+    [found, step],
+  );
+  if (loading || !data?.length) return series;
+  const all = new Map<string, Series>();
+  for (const s of [...(series ?? []), ...data]) {
+    all.set(keyOf(s), { ...s, values: s.values.concat(all.get(keyOf(s))?.values ?? []).sort((a, b) => a[0] - b[0]) });
+  }
+  return [...all.values()];
+}
+
 function Outcome(props: Props) {
-  const { rule, series, found, start, step } = props;
+  const { rule, found, start, step } = props;
+  const series = useFired(props);
   // The first evaluation comes a little after the start, even if the whole range was replayed.
   const since = found?.replayed?.since ?? '';
   return (
     <>
-      {!!series?.length && <Chart {...props} />}
+      {!!series?.length && <Chart {...props} series={series} />}
       <p class={found?.firings?.length ? 'would bad' : 'would'} role="status">
         <Icon name="bell-ring" />
         {verdict(props)}
       </p>
       {Date.parse(since) > start + 300e3 && <p class="small quiet">Only the time since {dated(since)} was replayed.</p>}
-      {step > 60e3 && <p class="small quiet">The chart has a value only every {spanText(step)}.</p>}
+      {step > 60e3 && (
+        <p class="small quiet">
+          The chart has a value only every {spanText(step)}
+          {series !== props.series && ', and every minute while the rule fires'}.
+        </p>
+      )}
       {series && rule.form.when === 'silent' && <Ages {...props} />}
     </>
   );

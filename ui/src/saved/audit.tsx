@@ -3,6 +3,7 @@ import { json, type Labels, ns, type Params, translate } from '../api';
 import { useLoad } from '../explore/load';
 import { Notice } from '../parts';
 import type { Search } from '../search/refine';
+import { local } from '../time';
 
 export interface Audit {
   summary?: string;
@@ -19,8 +20,14 @@ export const audit = (rule: Params, signal?: AbortSignal): Promise<Audit> =>
     (error) => (signal?.aborted ? Promise.reject(error) : { facts: [], warnings: [], unchecked: error.message }),
   );
 
+// inZone writes the times of an audit, which are in UTC, in the zone of the page.
+export const inZone = (text: string) =>
+  text.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC(?= \(\w+ ago\))/g, (_, day, time) =>
+    local(Date.parse(`${day}T${time}Z`)).slice(0, 16),
+  );
+
 export const factsOf = ({ facts, unchecked }: Audit) =>
-  [...facts, unchecked && `The rule could not be checked: ${unchecked}`].join(' ');
+  inZone([...facts, unchecked && `The rule could not be checked: ${unchecked}`].join(' '));
 
 // useAudit checks a rule that is being written, once typing has rested. It returns nothing until then.
 export function useAudit(expr: string | undefined, settings: object, start: number, end: number) {
@@ -60,7 +67,7 @@ export function Findings({ found, search, warnings = [], errors, start, end }: P
     <>
       {[...new Set([...warnings, ...audited, ...others, ...failures])].map((text) => (
         <Notice kind="odd" key={text}>
-          {text}
+          {inZone(text)}
         </Notice>
       ))}
       {found && <p class="small quiet">{factsOf(found)}</p>}

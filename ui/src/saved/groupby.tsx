@@ -9,11 +9,8 @@ import { selectorOf } from '../logql';
 // useLabels returns the labels of the streams of a log query and its fields.
 export function useLabels(log: string, start: number, end: number) {
   const selector = selectorOf(log);
-  const { data = [], error } = useLoad(
-    async (signal) => (selector ? loadLabels(log, start, end, signal) : []),
-    [log, start],
-  );
-  const { data: fields = [], error: ofFields } = useLoad(async () => {
+  const streams = useLoad(async (signal) => (selector ? loadLabels(log, start, end, signal) : []), [log, start]);
+  const lines = useLoad(async () => {
     const known = await knownFields(log);
     if (known)
       return [...(known.parts ?? []), ...known.fields]
@@ -21,8 +18,10 @@ export function useLabels(log: string, start: number, end: number) {
         .map((field) => field.title);
     return selector ? (await detectedFields(log, start, end, true)).map((field) => field.label) : [];
   }, [log, start]);
-  const labels = data.map(({ name }) => name).filter((name) => !name.startsWith('__'));
-  return { labels, fields, error: error ?? ofFields };
+  // A load keeps its former data, which are those of another query.
+  const names = (!streams.loading && streams.data) || [];
+  const labels = names.map(({ name }) => name).filter((name) => !name.startsWith('__'));
+  return { labels, fields: (!lines.loading && lines.data) || [], error: streams.error ?? lines.error };
 }
 
 interface Props {
