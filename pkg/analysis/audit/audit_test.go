@@ -273,7 +273,17 @@ func TestAuditWritesSecondsAsDurations(t *testing.T) {
 	s := newStore(t, inBucket)
 	s.addAt(s.interval.End-int64(time.Hour), "backup", "took=565s")
 	got := s.audit(`max_over_time(@backup | logfmt | unwrap duration(took) [5m]) > 7200`)
-	assert.Regexp(t, `was 9m25s, at .* The threshold is > 2h0m0s\.`, got.Facts)
+	assert.Regexp(t, `was 9m 25s, at .* The threshold is > 2h\.`, got.Facts)
+}
+
+func TestAuditWritesSharesAsPercentages(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 21 {
+		s.addAt(s.interval.End-int64(time.Hour)+int64(i+1), "shop", choose(i > 0, "failed", "served"))
+	}
+	const share = `100 * sum(count_over_time(@shop |= "failed" [5m])) / sum(count_over_time(@shop [5m]))`
+	assert.Regexp(t, `was 95 %, at .* The threshold is > 50 %\.`, s.audit(share+" > 50").Facts)
+	assert.Regexp(t, `was 95.2381 %, at .* The threshold is > 95 %\.`, s.audit(share+" > 95").Facts)
 }
 
 // behindLabels has nginx's fields host and port behind labels, and a controller that names the pods of other streams.

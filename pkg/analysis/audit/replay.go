@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	prommodel "github.com/prometheus/common/model"
@@ -196,12 +199,24 @@ func (r *replay) extreme(op string, of syntax.SampleExpr) (best *engine.Point, f
 	return best, result.failure
 }
 
-// withUnit writes a value of an expression as a duration, such as 9m25s, if the expression measures seconds.
-func withUnit(number string, of syntax.Expr) string {
-	if d, err := time.ParseDuration(number + "s"); err == nil && search.MeasureOf(of).Unit == search.UnitSeconds {
-		return d.String()
+// timePart matches a part of a duration that Go has written, such as the 2m of 30h2m0s.
+var timePart = regexp.MustCompile(`-?[\d.]+\D+`)
+
+// withUnit writes a value of an expression with its unit, such as 9m 25s or 95 %. A share is rounded to two digits
+// unless that could hide how it differs from a limit, or from 100 %.
+func withUnit(number string, limit float64, of syntax.Expr) string {
+	unit := search.MeasureOf(of).Unit
+	if d, err := time.ParseDuration(number + "s"); err == nil && unit == search.UnitSeconds {
+		isZero := func(part string) bool { return d != 0 && (part == "0m" || part == "0s") }
+		return strings.Join(slices.DeleteFunc(timePart.FindAllString(d.String(), -1), isZero), " ")
 	}
-	return number
+	if unit != search.UnitPercent {
+		return number
+	}
+	if v, _ := strconv.ParseFloat(number, 64); v > 0 && v <= 99 && math.Abs(v-limit) >= 1 {
+		number = strconv.FormatFloat(v, 'g', 2, 64)
+	}
+	return number + " %"
 }
 
 // run adds how near the rule came to its threshold, and when it would have fired. holdsNow is set if the rule has a
@@ -223,9 +238,9 @@ func (r *replay) run(holdsNow bool) (failure error) {
 		if err != nil {
 			return err
 		}
-		condition := fmt.Sprintf("The threshold is %s %s.", op, withUnit(decimal(limit), value))
+		condition := fmt.Sprintf("The threshold is %s %s.", op, withUnit(decimal(limit), limit, value))
 		if best != nil {
-			extreme := withUnit(fmt.Sprintf("%.6g", best.V), value)
+			extreme := withUnit(fmt.Sprintf("%.6g", best.V), limit, value)
 			r.fact("The %s value in %s was %s, at %s. %s", word, r.period(), extreme, r.when(best.T*1e6), condition)
 		} else if r.first <= r.last {
 			r.fact("It had no value in %s. %s", r.period(), condition)

@@ -82,7 +82,7 @@ var unitTexts = map[string][2]string{
 	"milliseconds": {"ms", `{{ printf "%.1f" $value }} ms`},
 	"microseconds": {"µs", `{{ printf "%.1f" $value }} µs`},
 	"nanoseconds":  {"ns", `{{ printf "%.1f" $value }} ns`},
-	unitPercent:    {"%", `{{ printf "%.3g" $value }} %`},
+	UnitPercent:    {"%", `{{ printf "%.3g" $value }} %`},
 	UnitBytes:      {"bytes", "{{ humanize $value }}B"},
 	unitBytesRate:  {"bytes/s", "{{ humanize $value }}B/s"},
 	unitRate:       {"per second"},

@@ -13,7 +13,7 @@ import (
 
 // The units that metric queries have, and columns do not.
 const (
-	unitPercent   = "percent"
+	UnitPercent   = "percent"
 	unitRate      = "per_second"
 	unitBytesRate = "bytes_per_second"
 )
@@ -163,7 +163,7 @@ func measureOfOperation(e *syntax.BinaryExpr) Measure {
 	case part != nil:
 		m.Unit, m.Aggregate = unit, searchexpr.Share
 	case e.Op == "*" && m.Unit == UnitRatio && (isNumber(e.Left, 100) || isNumber(e.Right, 100)):
-		m.Unit = unitPercent
+		m.Unit = UnitPercent
 	case e.ReturnBool, strings.ContainsAny(e.Op, "*/%^"), !other.constant && m.Unit != other.Unit:
 		m.Unit = ""
 	case e.Op == "-" && other.Unit == UnitTimestamp:
@@ -177,9 +177,9 @@ func shareIn(expr syntax.Expr) (part syntax.SampleExpr, unit string) {
 	part, all := operands(expr, "/")
 	unit = UnitRatio
 	if a, b := operands(part, "*"); isNumber(a, 100) {
-		part, unit = b, unitPercent
+		part, unit = b, UnitPercent
 	} else if isNumber(b, 100) {
-		part, unit = a, unitPercent
+		part, unit = a, UnitPercent
 	}
 	if countsPartOf(WithoutZeros(part), all) {
 		return WithoutZeros(part), unit

@@ -294,7 +294,7 @@ func (f *RuleForm) bound(unit string) (searchexpr.Bound, error) {
 			truncate.Short(f.Threshold))
 	case isPercent && unit == UnitRatio:
 		bound.Value = shifted(q.Value, -2)
-	case isPercent && unit != unitPercent:
+	case isPercent && unit != UnitPercent:
 		return bound, wrongUnit(f.Threshold)
 	}
 	return bound, nil

@@ -141,7 +141,7 @@ func WithoutZeros(expr syntax.SampleExpr) syntax.SampleExpr {
 
 // thresholdText writes a threshold as it was typed: the value is rounded if it had the unit of a time or a size.
 func thresholdText(value syntax.SampleExpr, limit float64) string {
-	if _, rounded := value.(*syntax.Call); rounded || MeasureOf(value).Unit == unitPercent {
+	if _, rounded := value.(*syntax.Call); rounded || MeasureOf(value).Unit == UnitPercent {
 		return quantityText(limit, MeasureOf(value).Unit)
 	}
 	return decimal(limit)
@@ -157,7 +157,7 @@ func quantityText(v float64, unit string) string {
 			v /= 1000
 		}
 		return decimal(v) + prefixes[0] + "B"
-	case unit == unitPercent:
+	case unit == UnitPercent:
 		return decimal(v) + "%"
 	}
 	return decimal(v)

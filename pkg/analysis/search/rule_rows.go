@@ -270,7 +270,7 @@ func (t *tableQueries) passing(c *searchexpr.Comparison) (syntax.SampleExpr, err
 	if t.figures[i].readsDuration() && bound.Unit == searchexpr.Plain && bound.Value != 0 {
 		return nil, needsUnit(c.Text)
 	}
-	if t.units[i] == unitPercent {
+	if t.units[i] == UnitPercent {
 		if !strings.HasSuffix(c.Text, "%") && (bound.Value > 1 || (bound.Value == 1 && bound.Op == ">")) {
 			return nil, refusal(
 				"share() returns a fraction from 0 to 1: for a percentage, write %s%%", truncate.Short(c.Text))

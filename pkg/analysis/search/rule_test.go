@@ -271,7 +271,7 @@ func TestUnitOfAQuery(t *testing.T) {
 		UnitBytes:      {"clamp_max(abs(BYTES), 100)", `avg_over_time({a="b"} | unwrap bytes(size) [1m])`},
 		unitRate:       {"sum(RATE)", "RATE + RATE"},
 		UnitRatio:      {"(BAD or 0 * ALL) / ALL", "SOME / ALL"},
-		unitPercent:    {"(BAD or 0 * ALL) / ALL * 100", "100 * (BAD or 0 * ALL) / ALL > 5", "100 * SOME / ALL"},
+		UnitPercent:    {"(BAD or 0 * ALL) / ALL * 100", "100 * (BAD or 0 * ALL) / ALL > 5", "100 * SOME / ALL"},
 		"": {
 			"TOOK * 1000", "60 * RATE", "BYTES / 1024", "RATE / RATE", "LAST", "(time() - LAST) / 3600", "count(TOOK)",
 			"TOOK > bool 1", "ln(TOOK)", "TOOK + BYTES", "(BAD or 0 * ALL) / ALL * 1000", "ALL / SOME", "BAD / ALL",
