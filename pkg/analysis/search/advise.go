@@ -261,7 +261,12 @@ func spellsLevel(word string) bool {
 // explainName is explainTerm for a name that no line has.
 func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) string {
 	reading := fmt.Sprintf("%s is read as the name of a field, and no line has that field.", a.text(t.NameSpan))
-	if logline.PartNamed(t.Key) != logline.NoPart {
+	// The label of a job that runs once a day or a week is no mistake. Without the answer, the reading above stays.
+	earlier := model.Interval{Start: a.interval.Start - int64(7*24*time.Hour), End: a.interval.Start}
+	names, _ := a.querier.LabelNames(a.ctx, querier.LabelRequest{Matchers: a.query().Matchers, Interval: earlier})
+	if slices.Contains(names, t.Label) {
+		reading = fmt.Sprintf("%s is a stream label of earlier lines.", a.text(t.NameSpan))
+	} else if logline.PartNamed(t.Key) != logline.NoPart {
 		reading += " It was not found in any recognized HTTP request, either."
 	}
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/assert"
@@ -99,6 +100,15 @@ func TestTermsAsTyped(t *testing.T) {
 	require.Equal(t, want, s.translate(" "+strings.Join(want[:4], "  ")+" AND "+strings.Join(want[4:], "\n")).Terms)
 	metric := `sum by (env) (rate({env="prod"}[1m]))`
 	require.Equal(t, []string{}, s.translate(metric).Terms)
+}
+
+func TestLabelOfEarlierLinesIsNoMissingField(t *testing.T) {
+	s := smallShop(t)
+	s.interval.Start -= int64(6 * time.Hour)
+	s.add(serviceStream("cron", "job", "backup"), "done")
+	s.interval.Start += int64(6 * time.Hour)
+	want := "Nothing in this time range matches job:backup. job is a stream label of earlier lines."
+	require.Equal(t, []string{want}, s.advise("job:backup").Notes)
 }
 
 func TestNotesAndSuggestions(t *testing.T) {
