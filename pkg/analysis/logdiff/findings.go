@@ -163,7 +163,8 @@ func (t *table) isExplained(r *Row) bool {
 	return remaining*whole <= 0 || math.Abs(remaining) < math.Abs(whole)/3 || !t.movedBy(&rest, minFactor)
 }
 
-// common returns the fields that nearly all lines of a row have, and less than half of the others.
+// common returns the fields that nearly all lines of a row have, and less than half of the others. Fields of up to
+// two thirds of the others follow, if chance does not explain the difference.
 func (t *table) common(s *service, r *Row) []string {
 	if r.tail != nil {
 		return t.sharedBy(r)
@@ -178,7 +179,7 @@ func (t *table) common(s *service, r *Row) []string {
 			}
 		}
 	}
-	var out []string
+	var out, frequent []string
 	for v, n := range counts {
 		name := v.field.name
 		repeatsRow := name == r.Name || len(r.With) > 0 && meaning.NamesError(name) ||
@@ -186,12 +187,24 @@ func (t *table) common(s *service, r *Row) []string {
 		if repeatsRow || all < minLines || float64(n) < nearlyAll*float64(all) || isLevel(name) {
 			continue
 		}
-		if now := t.tally(v.lines).now; 2*(now-n) < s.total.now-all && 2*now < s.total.now+all {
+		c, rest := t.tally(v.lines), s.total.now-all
+		if 2*(c.now-n) < rest && 2*c.now < s.total.now+all {
 			out = append(out, name+"="+v.value)
+		} else if isApart(float64(n), float64(all), float64(c.now-n), float64(rest), c.weight()) {
+			frequent = append(frequent, name+"="+v.value)
 		}
 	}
 	slices.Sort(out)
+	slices.Sort(frequent)
+	out = append(out, frequent...)
 	return append(r.With, out[:min(maxWith, len(out))]...)
+}
+
+// isApart reports whether a value is in n of some lines, but in less than two thirds of the rest, and not by chance.
+// Each line that was read counts as weight lines.
+func isApart(n, all, inRest, rest, weight float64) bool {
+	g := deviance(n, inRest, all, rest) + deviance(all-n, rest-inRest, all, rest)
+	return 3*inRest < 2*rest && math.Sqrt(g/weight) >= standardErrors
 }
 
 func isLevel(name string) bool {

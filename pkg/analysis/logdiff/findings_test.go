@@ -134,6 +134,20 @@ func TestNewLevelAndNewError(t *testing.T) {
 	require.Equal(t, []string{"exception=java.lang.NullPointerException"}, r.With)
 }
 
+func TestErrorsNameAValueThatHalfOfTheOtherLinesHave(t *testing.T) {
+	s := newScene(t)
+	const line = `level=%s msg="%s" gateway=%s region=%s`
+	for i := range 2 * half {
+		gateway, region := pick(i%2 == 0, "stripe", "adyen"), pick(i%5 == 0, "eu", "us")
+		s.put("pay", float64(i), fmt.Sprintf(line, "info", "charged", gateway, region))
+	}
+	for i := range 72 {
+		gateway := pick(i%24 == 0, "adyen", "stripe")
+		s.put("pay", float64(half+i*16), fmt.Sprintf(line, "error", "upstream timeout", gateway, "eu"))
+	}
+	require.Equal(t, []string{"gateway=adyen"}, s.rows()[0].With)
+}
+
 func TestOneRowForAField(t *testing.T) {
 	s := newScene(t)
 	s.each("web", 1, 0, 2*half, func(now bool) string {
