@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -14,8 +15,10 @@ import (
 
 	"logstore/internal/redact"
 	"logstore/internal/truncate"
+	"logstore/pkg/auth"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/querier"
 	"logstore/pkg/querier/tail"
 )
 
@@ -94,6 +97,9 @@ func (a *API) serveTail(r *http.Request, conn *websocket.Conn, req tail.Request,
 	defer pings.Wait()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	defer cancel()
+	// A client may come back when its tail is stopped, so the list of running queries says whose it is.
+	client := clientOf(r, auth.From(ctx))
+	ctx = querier.WithSource(ctx, cmp.Or(querier.SourceOf(ctx), client.User, client.String()))
 	defer context.AfterFunc(a.tails, cancel)()
 	ctx = conn.CloseRead(ctx)
 	pings.Go(func() {
