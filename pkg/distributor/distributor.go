@@ -1,6 +1,7 @@
 package distributor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -194,9 +195,11 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 		if masked := c.bindRules(s, c.infos[i]); masked != nil {
 			c.infos[i] = d.parse(t.id, d.labelRules(t, lim), string(wire.AppendLabels(nil, masked)))
 		}
+		c.client.Address = cmp.Or(s.Sender, req.Client.Address)
 		c.stream(c.infos[i], s.Entries)
 		c.streamRules.Release()
 	}
+	c.client = req.Client
 	c.discardUnread(req)
 	span.Int("logstore.streams", int64(len(req.Streams)))
 	span.Int("logstore.lines", int64(c.lines))

@@ -118,6 +118,8 @@ type rig struct {
 	log   strings.Builder
 	pipes *pipeListener
 	stop  func()
+	// refused has the discards of the distributor.
+	refused discards.Counter
 }
 
 func newRig(t *testing.T, change func(*Config, *limits.Limits)) *rig {
@@ -130,6 +132,7 @@ func newRig(t *testing.T, change func(*Config, *limits.Limits)) *rig {
 	require.NoError(t, err)
 	r := &rig{t: t, store: &memoryIngester{entries: map[storedEntry]bool{}}}
 	d, err := distributor.New(distributor.DefaultConfig(), distributor.Deps{
+		Discards:   &r.refused,
 		Limits:     overrides,
 		Members:    r.store,
 		Ingester:   r.store,
@@ -404,6 +407,21 @@ func TestShutdownDeliversWhatTheKernelHas(t *testing.T) {
 	cancel()
 	require.NoError(t, r.Run(stopped))
 	require.ElementsMatch(t, []string{"two\nlines", "counted", "first", "open end"}, r.store.lines())
+}
+
+func TestRefusedLinesNameTheirSender(t *testing.T) {
+	r := newRig(t, func(cfg *Config, lim *limits.Limits) {
+		listenOnLoopback(cfg, lim)
+		lim.MaxLineSize = 100
+	})
+	require.NoError(t, r.Listen())
+	r.write(r.dialSocket(r.listeners[0].Addr()), strings.Repeat("<13>"+strings.Repeat("x", 200)+"\n", 2))
+	stopped, cancel := context.WithCancel(t.Context())
+	cancel()
+	require.NoError(t, r.Run(stopped))
+	sender := r.refused.Counts(anyTenant)[0].Senders[0]
+	require.Equal(t, "127.0.0.1", sender.Client.String())
+	require.EqualValues(t, 2, sender.Lines)
 }
 
 // strictEnd makes the end of a connection an error, so that only close_notify ends a session of TLS with io.EOF.

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"net/netip"
 	"slices"
 	"sync"
 	"unsafe"
@@ -47,6 +48,8 @@ type PushStream struct {
 	Entries []PushEntry
 	// Attributes is nil unless the stream came by OTLP.
 	Attributes *LabelAttributes
+	// Sender, if it is valid, replaces the address of the request's Client. A batch of syslog has many senders.
+	Sender netip.Addr
 }
 
 // PushEntry is one line of a push.
