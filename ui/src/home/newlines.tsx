@@ -151,7 +151,7 @@ export function NewLines({ found, seen, other }: Props) {
   };
   const searchOf = ({ service, query }: NewLine) => {
     const terms = [scopeSelector(seen.scope), service && labelTerm(seen.label, service)];
-    return seen.label === 'service_name' ? continued({ terms, logql: timesOf(seen).query }, query) : query;
+    return continued(seen.label === 'service_name' ? { terms, logql: timesOf(seen).query } : null, query);
   };
   const row = (l: NewLine) => (
     <li key={l.query}>
