@@ -8,8 +8,6 @@ export type Level = (typeof levels)[number];
 // The tests of pkg/format/logline write the table.
 const names = new Map(Object.entries(spellings).flatMap(([level, all]) => all.split(' ').map((name) => [name, level as Level])));
 
-// detected_level has these values for a level.
-export const storedAs: Partial<Record<Level, string>> = { critical: 'critical|fatal|alert|emerg|emergency', info: 'info|notice' };
 // anyError is the term for errors and all that is worse.
 export const anyError = 'level>=error';
 export const onlyErrors = `| __search__=~"? ${anyError}"`;
