@@ -14,6 +14,14 @@ func TestUIClicks(t *testing.T) {
 	pageTests(t, "clicks.test.mjs", "UI_URL="+p.URL)
 }
 
+// TestUIFailures tests what the page says after a failed load, and beside the rule of an alert.
+func TestUIFailures(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "failures.test.mjs", "UI_URL="+p.URL)
+}
+
 // TestUIFigures tests that each number of Services and of a chart equals what was pushed, and what its link lists.
 func TestUIFigures(t *testing.T) {
 	t.Parallel()

@@ -14,15 +14,16 @@ import (
 
 // runningQueries lists the tenant's active queries on all members, the oldest first.
 func (a *API) runningQueries(w http.ResponseWriter, r *http.Request) error {
-	running := a.deps.Querier.Running
-	if a.listsAllQueries(r) {
-		running = a.readableQueries
+	running, answer := a.deps.Querier.Running, map[string]any{}
+	if a.listsAllQueries(r) { // Otherwise * is the name of a tenant, whose empty list says nothing of the others.
+		running, answer["all_tenants"] = a.readableQueries, true
 	}
 	list, err := running(r.Context())
 	if err != nil {
 		return err
 	}
-	return writeJSON(w, http.StatusOK, map[string][]querier.Running{"queries": list})
+	answer["queries"] = list
+	return writeJSON(w, http.StatusOK, answer)
 }
 
 // listsAllQueries reports whether an admin asks for the running queries of all tenants. Only X-Scope-OrgID can ask for

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { nano, newPage, open, push, shot, store } from './browser.mjs';
 
-const viewport = { width: Number(process.env.UI_WIDTH ?? 1280), height: 900 };
+const viewport = { width: 1280, height: 900 };
 
 test('Operate shows and stops the query of another tenant', async () => {
   const query = '{app="payroll"}';
@@ -32,25 +32,13 @@ test('an admin without a tenant sees the tails of all tenants, and whose they ar
   await page.context().close();
 });
 
-test('the form suggests several tenants only if the store takes them', async () => {
-  const page = await newPage({ viewport });
-  await open(page, 'explore');
-  const form = page.getByRole('form', { name: 'Tenant' });
-  await form.getByLabel('Tenant', { exact: true }).fill('red|blue');
-  await form.getByText('Enter one tenant.').waitFor();
-  await shot(page, 'all-one-tenant');
-  assert.ok(await form.getByRole('button', { name: 'Show logs' }).isDisabled());
-  assert.equal(await form.getByText('To query several tenants, enter').count(), 0);
-  await page.context().close();
-});
-
 test('the usage of one tenant does not stand under all tenants after a failed load', async () => {
   await push({ app: 'lamp' }, [[nano(Date.now()), 'on']], { 'X-Scope-OrgID': 'blue' });
   const page = await newPage({ viewport });
   await open(page, 'usage?tenant=blue');
   const figures = page.getByRole('region', { name: 'Refused and dropped lines' });
   await figures.waitFor();
-  await page.route('**/usage?*', (route) => route.abort());
+  await page.route(/api\/v1\/usage/, (route) => route.abort());
   await page.getByRole('button', { name: 'Refresh' }).click();
   await page.getByText('Showing data from').waitFor();
   await page.getByRole('button', { name: 'All tenants' }).click();

@@ -129,3 +129,16 @@ test('a flush brings the stored bytes of each day', { timeout: 120e3 }, async ({
   for (const disk of disks) await page.getByText(disk.outlook).waitFor();
   assert.deepEqual(await look(page, 'usage'), []);
 });
+
+test('a store that keeps tenants apart suggests no query of several, and claims nothing about their queries', async () => {
+  const visitor = await newPage();
+  await visitor.goto(`${process.env.UI_TENANTS_URL}/ui/#/queries`);
+  await visitor.getByText('Running queries belong to a tenant').waitFor();
+  await click(visitor.getByRole('button', { name: 'Select a tenant' }));
+  const form = visitor.getByRole('form', { name: 'Tenant' });
+  await form.getByLabel('Tenant', { exact: true }).fill('red|blue');
+  await form.getByText('Enter one tenant.').waitFor();
+  assert.deepEqual(await look(visitor, 'usage-one-tenant'), []);
+  assert.ok(await form.getByRole('button', { name: 'Show logs' }).isDisabled());
+  assert.equal(await form.getByText('To query several tenants, enter').count(), 0);
+});

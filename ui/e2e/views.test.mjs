@@ -6,4 +6,3 @@ import './views/nearest.mjs';
 import './views/scope.mjs';
 import './views/alert.mjs';
 import './views/typed.mjs';
-import './views/failures.mjs';

@@ -18,7 +18,7 @@ async function requestFor(tenant: string, path: string, init: RequestInit) {
 // An admin also gets the queries of other tenants, if the store and its gateway allow that, even before choosing a tenant.
 async function loadQueries(signal: AbortSignal) {
   const { admin, tenant } = await loadFeatures().catch((e) => (e.message === noTenant ? { admin: true, tenant: '*' } : Promise.reject(e)));
-  const all: Running[] | null = admin && tenant ? await requestFor('*', '/logstore/api/v1/queries', { signal }).then(async (res) => (await res.json()).queries, (e) => (e.refused ? null : Promise.reject(e))) : null;
+  const all: Running[] | null = admin && tenant ? await requestFor('*', '/logstore/api/v1/queries', { signal }).then((res) => res.json()).then((a) => (a.all_tenants || a.queries.length ? a.queries : null), (e) => (e.refused ? null : Promise.reject(e))) : null;
   const own = await json<{ queries?: Running[] }>('/logstore/api/v1/queries', {}, signal).then(({ queries }) => queries ?? [], (e) => (all && e.message === noTenant ? [] : Promise.reject(e)));
   return [...all ?? [], ...own.filter((q) => !all?.some((other) => other.id === q.id))];
 }

@@ -1,11 +1,11 @@
 // What the page says when a load fails or a query is refused, and what the form of an alert says beside its rule.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { click, find, go, nano, newPage, open, push, shot, store } from '../browser.mjs';
+import { click, find, go, nano, newPage, open, push, shot, store } from './browser.mjs';
 
 const page = await newPage({
   timezoneId: 'Europe/Berlin',
-  viewport: { width: Number(process.env.UI_WIDTH ?? 1280), height: 900 },
+  viewport: { width: 1280, height: 900 },
 });
 const button = (name) => page.getByRole('button', { name, exact: true });
 const form = page.locator('.sidepanel');
