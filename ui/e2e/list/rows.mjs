@@ -91,7 +91,7 @@ test('the exception of Python and the status of a request are in sight', async (
   if (process.env.SHOTS) await look(page, 'rows-python');
   await choose('trace_id', traceId);
   await found(3);
-  await row('/api/checkout').click();
+  await row('502 POST').click();
   const values = { client: '192.0.2.17', user_agent: agent, referrer: 'https://shop.example/cart', bytes: '157' };
   for (const [name, value] of Object.entries(values)) await field(name).getByText(value, { exact: true }).waitFor();
   if (process.env.SHOTS) await look(page, 'rows-access');
@@ -116,7 +116,7 @@ test('a searched word is in sight in an array, and the tree filters by it', asyn
   await choose('sku', 'MATCHA-30');
   await found(1);
   await inSight('MATCHA-30');
-  assert.match(page.url(), /items_sku.*items.*sku/);
+  assert.match(page.url(), /\+items\.sku%3AMATCHA-30/);
 });
 
 test('a search shows its word in an attribute, and gets the names of the line by click', async () => {
