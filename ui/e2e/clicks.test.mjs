@@ -62,6 +62,7 @@ async function obeys(clicked, meets) {
   assert.deepEqual(await found(`${clicked} ${term}`), both, `${clicked} ${term}`);
 }
 
+const page = await newPage({ viewport: { width: 1280, height: 1400 } });
 const api = '{service_name="api"}';
 
 test('a value, a word and a link, after any LogQL', async () => {
@@ -90,7 +91,6 @@ test('a value, a word and a link, after any LogQL', async () => {
   await obeys(continued(null, `${api} | json | route="/pay"`), isPay);
 });
 
-const page = await newPage({ viewport: { width: 1280, height: 1400 } });
 const typed = () => new URLSearchParams(page.url().split('?')[1]).get('q');
 const button = (name) => page.getByRole('button', { name, exact: typeof name === 'string' });
 

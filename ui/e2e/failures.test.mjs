@@ -57,7 +57,9 @@ test('a rule that begins with a comment is saved with it', async () => {
   await form.getByLabel('Severity').selectOption('critical');
   await button('Save rule').click();
   await form.getByText(/^Saved/).waitFor();
-  assert.match(await (await fetch(address)).text(), /# too many.*>= 3.*critical/s);
+  const stored = await (await fetch(address)).text();
+  assert.match(stored, /# too many.*>= 3.*critical/s);
+  assert.doesNotMatch(stored, /__search__/);
   await fetch(address, { method: 'DELETE' });
 });
 
