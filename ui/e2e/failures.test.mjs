@@ -49,7 +49,7 @@ test('the form asks for a name, and warns of missing groups only if the rule can
 });
 
 test('a rule that begins with a comment is saved with it', async () => {
-  const expr = '# too many\nsum(count_over_time({service_name="kiosk"} [5m])) >= 3';
+  const expr = '# too many\nsum by (till) (count_over_time({service_name="kiosk"} |= "error" [5m])) >= 3';
   const address = `${store}/loki/api/v1/rules/kiosk`;
   await fetch(address, { method: 'POST', body: JSON.stringify({ name: 'g', rules: [{ alert: 'Kiosk', expr }] }) });
   await open(page, 'alerts');
