@@ -65,6 +65,29 @@ func TestNotesNameTheFieldsOfAWrappedLine(t *testing.T) {
 	assert.Contains(t, s.advise("user_id:42").Suggestions, "mdc.user_id:42")
 }
 
+// The wrapper's column alone would refuse the block. Later runs have the columns that the first ones have built.
+func TestHiddenFieldOfAWrappedLineIsFoundByColumns(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 20 {
+		line := fmt.Sprintf(`{"level":"info","host":"db-%d","n":%[1]d}`, i%2)
+		s.add(serviceStream("vector"), fmt.Sprintf(`{"host":"node-1","n":7,"message":%q}`, line))
+	}
+	for range 3 {
+		for text, want := range map[string]string{
+			"host_extracted:db-1 | stats count()":   "10",
+			"-host_extracted:db-1 | stats count()":  "10",
+			"host_extracted:node-1 | stats count()": "0",
+			"n_extracted<1 | stats count()":         "10",
+			"n<1 | stats count()":                   "0",
+			"| stats max(n_extracted)":              "1",
+			"| stats count_uniq(host_extracted)":    "2",
+		} {
+			assert.Contains(t, s.cells(text), "[["+want+"]]", text)
+		}
+		assert.Equal(t, 10, s.count(s.translate("host_extracted:db-1").LogQL))
+	}
+}
+
 func TestWordsSkipWhatCarriersAdd(t *testing.T) {
 	for name, opts := range storages {
 		s := newStore(t, opts)

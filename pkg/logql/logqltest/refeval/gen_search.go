@@ -52,6 +52,7 @@ func (r Random) searchTerm() string {
 			return r.durationTerm()
 		}
 		return r.of("n>5", "n<=1", "status:5xx", "took>1s", "user:*", "user:t*", "service:a", "route:/",
+			"user_extracted:t*", "n_extracted<5",
 			`trace:[found "t1" "t2"]`, "user:[found]", `*:[found "t1" "0" "thre" "rror"]`)
 	default:
 		if value := r.value(name); value != "" && name != "level" {
