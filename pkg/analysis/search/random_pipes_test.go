@@ -134,8 +134,12 @@ func (a *analyst) numbers(lines []int, field string) (out []float64) {
 	return out
 }
 
-// refusedSum is the figure of a sum over lines that have several numbers in an array.
-const refusedSum = -math.MaxFloat64
+// refused is the figure of an aggregate over lines that have several numbers in an array.
+const refused = -math.MaxFloat64
+
+func (a *analyst) hasArray(lines []int, field string) bool {
+	return slices.ContainsFunc(lines, func(i int) bool { return len(a.records[i].numbers[field]) > 1 })
+}
 
 func (a *analyst) column() (string, func(lines []int) float64) {
 	field, condition := a.numericField(), a.terms()
@@ -146,7 +150,6 @@ func (a *analyst) column() (string, func(lines []int) float64) {
 	matching := func(lines []int) []int {
 		return slices.DeleteFunc(slices.Clone(lines), func(i int) bool { return !slices.Contains(matches, i) })
 	}
-	hasArray := func(i int) bool { return len(a.records[i].numbers[field]) > 1 }
 	name := a.pick("count", "share", "count_uniq", "first_seen", "last_seen",
 		"sum", "avg", "min", "max", "median", "p95")
 	argument, ok := map[string]string{
@@ -180,8 +183,8 @@ func (a *analyst) column() (string, func(lines []int) float64) {
 			return float64(a.first/1e9) + float64(slices.Max(lines))
 		case len(values) == 0:
 			return math.NaN()
-		case name == "sum" && slices.ContainsFunc(lines, hasArray):
-			return refusedSum
+		case a.hasArray(lines, field):
+			return refused
 		case name == "sum":
 			return sum
 		case name == "avg":
@@ -229,9 +232,9 @@ func (a *analyst) checkStats() {
 	}
 	text := terms + " | stats " + strings.Join(columns, ", ") + choose(len(by) > 0, " by "+strings.Join(by, ","), "")
 
-	if slices.ContainsFunc(figures, func(figure func([]int) float64) bool { return figure(lines) == refusedSum }) {
+	if slices.ContainsFunc(figures, func(figure func([]int) float64) bool { return figure(lines) == refused }) {
 		_, _, err := a.piped(a.querier, text+steps)
-		require.ErrorContains(a.t, err, "cannot sum", text)
+		require.ErrorContains(a.t, err, "cannot aggregate", text)
 		return
 	}
 	got := a.table(text + steps)
@@ -278,6 +281,11 @@ func (a *analyst) checkLines() {
 
 func (a *analyst) checkHistogram() {
 	terms, field := a.lines(), a.numericField()
+	if a.hasArray(a.listed(terms), field) {
+		_, _, err := a.piped(a.querier, terms+" | histogram "+field)
+		require.ErrorContains(a.t, err, "cannot aggregate", terms)
+		return
+	}
 	got := a.table(terms + " | histogram " + field)
 	requireHistogram(a.t, a.numbers(a.listed(terms), field), got.Rows)
 	if len(got.Rows) == 0 {
