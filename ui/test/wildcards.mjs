@@ -10,6 +10,12 @@ const kinds = ['for <_> from <_>', 'for invalid user <_> from <_>', '<_> <_> byt
   wildcards: ['first', 'second'],
 }));
 
+test('an error of the journal has the pattern of errors, although its stored level is info', () => {
+  const meta = { structuredMetadata: { detected_level: 'info' }, meaning: { level: 'error' } };
+  const errors = kinds.map((kind) => ({ ...kind, level: 'error' }));
+  assert.equal(wildcardAt(errors, { labels: {}, meta }, 'for ann from x', 4, 7)?.[1], 'first');
+});
+
 test('a word belongs to a wildcard of the narrowest pattern, unless it is a literal or part of the header', () => {
   for (const [line, want] of [
     ['08:00 gate: for ann from x y', { gate: '', for: '', ann: 'first', x: 'second', y: 'second' }],

@@ -53,7 +53,7 @@ export function wildcardAt(kinds: Kind[], { labels, meta }: Entry, text: string,
   const line = `${text.slice(0, 3000).split('\n')[0]}\n `;
   const literalLength = (kind: Kind) => kind.message.replaceAll('<_>', '').length;
   const isOwn = ({ level, services, message }: Kind) =>
-    level === (meta.structuredMetadata?.detected_level ?? level) &&
+    [meta.structuredMetadata?.detected_level ?? level, meta.meaning?.level].includes(level) &&
     (!labels.service_name || services.includes(labels.service_name)) &&
     wildcardEnds(message, line);
   const [kind] = kinds.filter(isOwn).sort((a, b) => literalLength(b) - literalLength(a));
