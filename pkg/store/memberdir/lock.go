@@ -52,8 +52,14 @@ func (d Dir) tryLock(indexPlaces string) Status {
 	if !errors.Is(err, syscall.EWOULDBLOCK) {
 		return Status{State: Unknown}
 	}
-	if signed, _ := os.ReadFile(d.lockPath()); string(signed) == indexPlaces {
+	if d.IsSignedFor(indexPlaces) {
 		return Status{State: Running, RunsSince: info.ModTime()}
 	}
 	return Status{State: Running}
+}
+
+// IsSignedFor reports whether the last store in the directory is known to have written the index in these places.
+func (d Dir) IsSignedFor(indexPlaces string) bool {
+	signed, _ := os.ReadFile(d.lockPath()) // A lock that cannot be read tells nothing.
+	return string(signed) == indexPlaces
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"logstore/pkg/config/bucketset"
+	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/memberdir"
@@ -134,10 +135,8 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	if deps.To, err = to.store(); err != nil {
 		return err
 	}
-	isStopped := c.cfg.Write && to.memberDir().Status(ctx, memberdir.Question{Bucket: to.Bucket}).IsStopped()
-	if isStopped && deps.To.Requests.Refresh(ctx) == nil { // The migration reports what it cannot read.
-		note := memberdir.NoteConfig{Requests: deps.To.Requests, Logger: slog.New(slog.DiscardHandler)}
-		to.memberDir().OpenDeletesNote(note).BeforeMigration()
+	if c.cfg.Write {
+		spareUnflushed(ctx, from, to, deps.To.Requests)
 	}
 	var unopened []fsck.Examined
 	if c.cfg.Verify {
@@ -184,4 +183,17 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 		return cli.Findings(err, 1, "the old store has no chunk to verify")
 	}
 	return err
+}
+
+// spareUnflushed keeps the delete requests that a migration brings away from the unflushed lines of a stopped
+// destination. If the source's own store moves, its requests are meant for those lines.
+func spareUnflushed(ctx context.Context, from, to *opened, requests *deletes.Store) {
+	dir := to.memberDir()
+	if dir.IsSignedFor(from.IndexPlaces()) || !dir.Status(ctx, memberdir.Question{Bucket: to.Bucket}).IsStopped() {
+		return
+	}
+	if requests.Refresh(ctx) == nil { // The migration reports what it cannot read.
+		note := memberdir.NoteConfig{Requests: requests, Logger: slog.New(slog.DiscardHandler)}
+		dir.OpenDeletesNote(note).BeforeMigration()
+	}
 }
