@@ -51,18 +51,6 @@ export function App() {
     return () => m.removeEventListener('change', on);
   }, [theme]);
   useEffect(() => { json<{ version: string }>('/loki/api/v1/status/buildinfo').then((b) => setVersion(b.version), () => undefined); }, []);
-  useEffect(() => {
-    // A slash puts the cursor at the end of the query, as in other search pages.
-    const on = (e: KeyboardEvent) => {
-      const el = document.activeElement as HTMLElement | null;
-      if (e.key !== '/' || e.ctrlKey || e.metaKey || el?.isContentEditable || /INPUT|TEXTAREA|SELECT/.test(el?.tagName ?? '')) return;
-      const editor = document.querySelector<HTMLElement>('.cm-content, .editor .plain');
-      if (editor) { e.preventDefault(); editor.focus(); }
-      if (editor?.isContentEditable) getSelection()!.collapse(editor, editor.childNodes.length);
-    };
-    addEventListener('keydown', on);
-    return () => removeEventListener('keydown', on);
-  }, []);
   const turn = () => {
     const next = themes[(themes.indexOf(theme) + 1) % themes.length];
     saveSettings({ theme: next });

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { create } from './codemirror';
 import { invitation, label, type Props } from './props';
 
@@ -31,6 +31,21 @@ export function Editor(props: Props) {
   }, [props.value, props.turn]);
 
   useEffect(() => editor.current?.check(), [props.fault]);
+
+  // A slash puts the cursor at the end of the query, as in other search pages. The editor must move it, since it may
+  // overwrite the browser's selection before it has read it.
+  useLayoutEffect(() => {
+    const onKey = (e: KeyboardEvent) => {
+      const active = document.activeElement as HTMLElement | null;
+      const isTyping = active?.isContentEditable || /INPUT|TEXTAREA|SELECT/.test(active?.tagName ?? '');
+      if (e.key !== '/' || e.ctrlKey || e.metaKey || isTyping) return;
+      e.preventDefault();
+      if (editor.current) editor.current.focus(Infinity);
+      else plain.current?.focus();
+    };
+    addEventListener('keydown', onKey);
+    return () => removeEventListener('keydown', onKey);
+  }, []);
 
   const key = (e: KeyboardEvent) => { if (e.key === 'Enter' && !e.shiftKey) { e.preventDefault(); props.onRun(); } };
   return (
