@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -65,6 +66,9 @@ func (a *analyst) comparison(table *Result, groups int) string {
 	return column.Name + a.pick(">", ">", ">=", "<", "<=", "=", "!=") + bound
 }
 
+// aggregateOfArray matches the columns that a table refuses.
+var aggregateOfArray = regexp.MustCompile(`^(sum|avg|min|max|median|p95)\(items\.`)
+
 func (a *analyst) searchWithWhere() string {
 	fields := []string{"user", "env", "service", "level", "route", "http.status", "items[*].sku", "@status"}
 	a.Shuffle(len(fields), func(i, k int) { fields[i], fields[k] = fields[k], fields[i] })
@@ -72,7 +76,7 @@ func (a *analyst) searchWithWhere() string {
 	var columns []string
 	for i := range 1 + a.IntN(3) {
 		text, _ := a.column()
-		text = strings.Replace(text, "sum(items.", "max(items.", 1) // A sum over an array is refused.
+		text = aggregateOfArray.ReplaceAllString(text, "count_uniq(items.")
 		text = a.pick(text, text, text, text, text, "count()", "count(user)", "avg(@duration)")
 		columns = append(columns, fmt.Sprint(text, " as c", i))
 	}
