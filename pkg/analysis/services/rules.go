@@ -63,18 +63,14 @@ func (t *timeline) lastFailure(errors, lines []int64) *Run {
 // lastRise finds the latest run of errors from a step on, by a cumulative sum (CUSUM). Each step adds its errors beyond
 // an allowance, which follows from its size and from the earlier errors per size. A sum that reaches leastExcess before
 // it falls to zero is a run, up to its peak. The steps of a run do not count as earlier steps. sizeBefore is the size
-// of the earlier steps of the run that was found.
-//
-// A burst that comes every hour is no incident. So a run is left out if two runs that ended in the comparison range had
-// half its errors or more. A burst just below leastExcess passes it in a step that is cut short, so a step above its
-// allowance counts as such a run if it had all those errors.
+// of the earlier steps of the run that was found. A routine burst is left out.
 func (t *timeline) lastRise(
 	errors, sizes []int64, from int, allowance func(rate, size float64) float64,
 ) (found *Run, sizeBefore int64) {
 	end := len(sizes)
 	// Three errors are added, because a few lines without any say little about the rate.
 	earlierErrors, earlierSize := 3+sum(errors[:min(from, end)]), sum(sizes[:min(from, end)])
-	var routine []int64 // for each burst of the comparison range, the most errors that count as its repetition
+	var bursts []burst
 	for from < end {
 		rate := float64(earlierErrors) / float64(earlierSize)
 		total, peak, to, hasRecovered := 0.0, 0.0, from, false
@@ -89,8 +85,8 @@ func (t *timeline) lastRise(
 			}
 		}
 		if peak < leastExcess {
-			if peak > 0 && from < t.count {
-				routine = append(routine, errors[from])
+			if peak > 0 { // A burst just below leastExcess passes it in a step that is cut short.
+				bursts = append(bursts, burst{from: from, to: from + 1, most: errors[from]})
 			}
 			earlierErrors, earlierSize, from = earlierErrors+errors[from], earlierSize+sizes[from], from+1
 			continue
@@ -100,15 +96,36 @@ func (t *timeline) lastRise(
 		if !hasRecovered && (total > 0 || to == end-1) && end-to <= to-from {
 			run.To = end
 		}
-		if slices.Sort(routine); len(routine) < 2 || run.Errors > routine[len(routine)-2] {
+		if !t.isRoutine(run, bursts) {
 			found, sizeBefore = run, earlierSize
 		}
-		if run.To <= t.count {
-			routine = append(routine, 2*run.Errors)
-		}
+		bursts = append(bursts, burst{from: from, to: run.To, most: 2 * run.Errors})
 		from = run.To
 	}
 	return found, sizeBefore
+}
+
+// burst is an earlier rise of errors in the steps [from, to). most is the most errors that count as its repetition.
+type burst struct {
+	from, to int
+	most     int64
+}
+
+// isRoutine reports whether a run repeats some earlier bursts, as that of an hourly job does: two that ended in the
+// comparison range were large enough, and the run keeps the interval of two such bursts, to a step. Without the
+// interval, two outages would hide the third.
+func (t *timeline) isRoutine(run *Run, earlier []burst) bool {
+	alike := slices.DeleteFunc(slices.Clone(earlier), func(b burst) bool { return b.most < run.Errors })
+	if len(alike) < 2 || alike[1].to > t.count {
+		return false
+	}
+	for i, last := range slices.Backward(alike) {
+		due := 2*last.from - run.From
+		if slices.ContainsFunc(alike[:i], func(b burst) bool { return due-1 <= b.from && b.from <= due+1 }) {
+			return true
+		}
+	}
+	return false
 }
 
 // lastSlowdown finds the latest slowdown: three or more steps in a row whose p95 is more than twice the median of the

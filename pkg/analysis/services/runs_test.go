@@ -166,6 +166,20 @@ func TestBurstOfEveryHourIsNoRun(t *testing.T) {
 	}
 }
 
+func TestOutageAfterEarlierOutagesIsARun(t *testing.T) {
+	for minute := range 60 {
+		now := noon.Add(time.Duration(minute) * time.Minute)
+		service := sampled(6*time.Hour, now, func(from, to time.Time) point {
+			errors := overlap(from, to, noon.Add(-15*time.Minute), now)
+			for _, ago := range []time.Duration{10 * time.Hour, 8 * time.Hour} {
+				errors += overlap(from, to, noon.Add(-ago), noon.Add(time.Hour-ago))
+			}
+			return counts(overlap(from, to, from, to)/12, errors/12)
+		})
+		assert.Equal(t, "failing since 11:45", troubleOf(service), "minute %d", minute)
+	}
+}
+
 func TestLongRangeHidesNoSilence(t *testing.T) {
 	for minute := 0; minute < 120; minute += 7 {
 		now := noon.Add(time.Duration(minute) * time.Minute)
