@@ -40,6 +40,8 @@ func TestAdminSeesTheQueriesOfReadableTenants(t *testing.T) {
 	require.Equal(t, []string{"blue", "red"}, listed("lead", "*"))
 	require.Equal(t, []string{"blue"}, listed("blue-admin", "*"))
 	require.Equal(t, []string{"red"}, listed("operator", "red"))
+	require.Contains(t, s.ask(http.StatusOK, "GET", queries, "operator", "red", ""), `"source":"reader"`)
+	require.NotContains(t, s.ask(http.StatusOK, "GET", queries, "reader", "red", ""), `"source"`, "whose tail it is")
 	require.Empty(t, listed("reader", "*"))
 
 	s.ask(http.StatusNotFound, "DELETE", queries+"/*", "blue-admin", "blue", "")

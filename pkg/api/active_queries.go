@@ -22,6 +22,14 @@ func (a *API) runningQueries(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	// The source of a tail may be the name or the address of another user, which only an admin may learn.
+	if user := auth.From(r.Context()); user != nil && !user.May(auth.Admin) {
+		for i := range list {
+			if list[i].Type == "tail" {
+				list[i].Source = sourceOf(list[i].Tags)
+			}
+		}
+	}
 	answer["queries"] = list
 	return writeJSON(w, http.StatusOK, answer)
 }
