@@ -6,17 +6,19 @@ import (
 	"slices"
 	"time"
 
+	"logstore/internal/english"
 	"logstore/pkg/model"
 )
 
 // Kind is a kind of trouble.
 type Kind string
 
-// The kinds of trouble. rules.go finds them.
+// The kinds of trouble. rules.go and deaths.go find them.
 const (
 	Failing Kind = "failing"
 	Slow    Kind = "slow"
 	Silent  Kind = "silent"
+	Died    Kind = "died"
 )
 
 // Run is the latest time in which a service had one kind of trouble. Its times are known to a step.
@@ -41,12 +43,18 @@ type Run struct {
 	// UsualP95 and P95 are the median p95 of the steps before a slow run, and of its own steps.
 	UsualP95 *float64 `json:"usual_p95,omitempty"`
 	P95      float64  `json:"p95,omitempty"`
+	// Deaths counts the containers that have died in the range.
+	Deaths    int64  `json:"deaths,omitempty"`
+	LastDeath *Death `json:"last_death,omitempty"`
 }
 
 // Trouble describes the runs of a service, as in "failing since 13:40". clock formats a time.
 func (s *Service) Trouble(clock func(time.Time) string) (texts []string) {
 	for _, r := range s.Runs {
 		switch {
+		case r.Kind == Died:
+			times, last := english.Plural(int(r.Deaths), "time"), r.LastDeath
+			texts = append(texts, fmt.Sprintf("died %s (last at %s: %s)", times, clock(last.Time), last.Reason))
 		case r.Ongoing && r.Start.IsZero():
 			texts = append(texts, fmt.Sprintf("%s since before %s", r.Kind, clock(r.StartedBefore)))
 		case r.Ongoing:
@@ -119,6 +127,7 @@ func (t *timeline) timeOf(step int) time.Time {
 // judge finds the runs and the rank of a service, in those parts of it that were read.
 func (t *timeline) judge(s *Service) {
 	s.Runs = []*Run{}
+	t.add(s, t.deathsRun(&s.deaths), t.begun, -1)
 	if s.Errors != nil {
 		// The addend keeps one error in two lines from counting as half.
 		s.Rank = float64(Total(s.Errors)) / float64(Total(s.Lines)+100)
@@ -162,13 +171,13 @@ func (t *timeline) add(s *Service, r *Run, last, firstSeen int) {
 		r.StartedBefore = t.timeOf(t.count)
 	}
 
-	// Ongoing trouble comes before trouble that has ended. Within each, errors come before slowness and silence, unless
-	// the service has had them all along. More errors come before fewer.
+	// Ongoing trouble comes before trouble that has ended. Within each, deaths come first. Errors come before slowness
+	// and silence, unless the service has had them all along. More errors come before fewer.
 	r.Rank, r.End = 2, t.timeOf(r.To)
+	if r.Kind == Died || r.Kind == Failing && !r.AllAlong {
+		r.Rank = 4
+	}
 	if r.Kind == Failing {
-		if !r.AllAlong {
-			r.Rank = 4
-		}
 		r.Rank -= 1 / float64(r.Errors)
 	}
 	if r.Ongoing = r.To >= last; r.Ongoing {

@@ -67,6 +67,7 @@ type Service struct {
 
 	// belowError counts the lines with a lower level, if the service has no errors.
 	belowError []int64
+	deaths     deaths
 	// busy is set if the service has more than quietBytes a step in one of the ranges (edges.go).
 	busy bool
 }
@@ -216,8 +217,9 @@ func (r *reader) count(ctx context.Context, names []string) error {
 		return err
 	}
 
-	// These two queries wait for the bucket together. Only the services without errors need the second one.
+	// These queries wait for the bucket together. Only the services without errors need the last one.
 	group, both := errgroup.WithContext(ctx)
+	group.Go(func() error { return r.countDeaths(both, names) })
 	group.Go(func() error {
 		_, err := r.countExactly(both, names, search.Requests, edges, func(s *Service) *[]int64 { return &s.Requests })
 		return err

@@ -14,9 +14,9 @@ import (
 	"logstore/pkg/tools/client"
 )
 
-const servicesHelp = `Lists the services as the first web page does. Those that are failing, slow or silent come first,
-and ongoing trouble before trouble that has ended. Times are known to a step, which is 5 minutes for 6 hours.
-Trouble does not change the exit code.
+const servicesHelp = `Lists the services as the first web page does. Those that are failing, slow or silent, or whose
+containers have died, come first, and ongoing trouble before trouble that has ended. Times are known to a step, which is
+5 minutes for 6 hours. Trouble does not change the exit code.
 
   logstore services '{env="prod"}'
   logstore services -since=1h -before=24h -json
