@@ -65,6 +65,9 @@ var samples = [][2]string{
 	// RFC 3164
 	{"<30>BSD nas smbd[77]: share opened", "time=BSD host=nas app=smbd pid=77|share opened"},
 	{"<30>BSD nas postfix/smtpd[77]:tight", "time=BSD host=nas app=postfix/smtpd pid=77|tight"},
+	{"<30>BSD nas postfix/submission/smtpd[1234567 cut", "time=BSD host=nas app=postfix/submission/smtpd|cut"},
+	{"<30>BSD nas postfix/submission/smtpd[123456] cut", "time=BSD host=nas app=postfix/submission/smtpd pid=123456|cut"},
+	{"<30>BSD nas queue[12 items] full", "time=BSD host=nas|queue[12 items] full"},
 	{"<30>BSD nas getty@tty1[77] no colon", "time=BSD host=nas app=getty@tty1 pid=77|no colon"},
 	{"<30>BSD nas kernel:   indented \xff", "time=BSD host=nas app=kernel|  indented \xff"},
 	{"\ufeff<30> BSD 192.0.2.1 app: \ufefftext", "time=BSD host=192.0.2.1 app=app|text"},

@@ -11,6 +11,8 @@ import (
 const (
 	// maxTag bounds a tag with its process ID. RFC 3164 allows 32 characters, which many programs exceed.
 	maxTag = 100
+	// cutTag is the length at which rsyslog cuts a tag that it forwards, also within the process ID.
+	cutTag = 32
 	// maxTime bounds the text of a timestamp.
 	maxTime = 64
 )
@@ -178,6 +180,8 @@ func (m *message) readTag(b []byte) bool {
 	var pid []byte
 	if digits := countDigits(rest[1:]); rest[0] == '[' && digits > 0 && at(rest, 1+digits) == ']' {
 		pid, rest = rest[1:1+digits], rest[2+digits:]
+	} else if rest[0] == '[' && n+1+digits == cutTag && at(rest, 1+digits) <= ' ' {
+		pid, rest = rest[1:1], rest[1+digits:] // The ID may lack digits, so it is left out.
 	}
 	// An at sign is part of systemd's units. Without a process ID the word is more likely an email address, which
 	// must stay in the text: ingest rules do not mask labels.
