@@ -41,7 +41,7 @@ type resumedReader struct {
 
 // resume detects the format of a file at its beginning, and returns a reader of the entries after the position.
 func (f *Follower) resume(t *followed) (*resumedReader, error) {
-	first, err := windowBefore(t.file, min(t.Content.Size, 4))
+	plain, err := f.isPlain(t)
 	if err != nil {
 		return nil, errMoved
 	}
@@ -49,7 +49,6 @@ func (f *Follower) resume(t *followed) (*resumedReader, error) {
 		t.KeepsUTF8 = f.cfg.Options.Encoding != nil
 	}
 	opts := f.optionsFor(t)
-	plain := !t.Content.Packed && opts.Encoding == nil && bytes.IndexByte(first, 0) < 0 && !hasByteOrderMark(first)
 	// Binary data must not end a file that has begun as a text.
 	opts.Binary = opts.Binary || plain && t.End > 0
 	sample, err := t.sample(plain)
@@ -96,6 +95,13 @@ func (f *Follower) resume(t *followed) (*resumedReader, error) {
 		yield(Entry{}, err)
 	})
 	return r, nil
+}
+
+// isPlain reports whether offsets in the text of an open file are offsets in the file.
+func (f *Follower) isPlain(t *followed) (bool, error) {
+	first, err := windowBefore(t.file, min(t.Content.Size, 4))
+	isDecoded := f.cfg.Options.Encoding != nil || bytes.IndexByte(first, 0) >= 0 || hasByteOrderMark(first)
+	return !t.Content.Packed && !isDecoded, err
 }
 
 // sample returns the text in which the format is detected. A line that is still being written is left out.

@@ -1,6 +1,9 @@
 package logfile
 
-import "time"
+import (
+	"regexp"
+	"time"
+)
 
 // A program may write its times in another zone than the machine's, without naming it. Its new lines would then be
 // stored hours from now, where no alert sees them. So a Follower compares the lines that it sees being written with its
@@ -29,9 +32,11 @@ type adoptedZone struct {
 	Since int64 `json:"since"`
 }
 
-// timeOf returns the time of an entry that has one of its own.
-func (z adoptedZone) timeOf(e *Entry) int64 {
-	if at := e.wall - z.Offset*1e9; z.Since != 0 && e.wall != 0 && at >= z.Since {
+// timeOf returns the time of an entry that has one of its own, in a file that was last changed at a time. The offset
+// moves no entry past that time: such an entry is of another sender, who shares the file.
+func (z adoptedZone) timeOf(e *Entry, changed int64) int64 {
+	latest := max(e.Time, changed+int64(zoneTolerance))
+	if at := e.wall - z.Offset*1e9; z.Since != 0 && e.wall != 0 && z.Since <= at && at <= latest {
 		return at
 	}
 	return e.Time
@@ -76,10 +81,16 @@ func (w *zoneWatch) look(size int64) {
 	}
 }
 
-// zoneKey returns the key of a content in Follower.zones. Files such as app-2025-03-14.log share it.
+// datedName matches the date in names such as app-2025-03-14.log, with a time of day or a count after it.
+var datedName = regexp.MustCompile(`[._-]` + rotationDate + `([_T-]\d\d(-?\d\d){0,2})?([._-]\d{1,3})?(\.[A-Za-z]+)$`)
+
+// zoneKeyOf returns the key of a log in Follower.zones. The files of several days share it. Files that differ in
+// another number, such as 10.0.0.1.log and 10.0.0.2.log, may be of several senders.
+func zoneKeyOf(log string) string { return datedName.ReplaceAllString(log, "$6") }
+
 func (t *followed) zoneKey() string {
 	if t.watch.key == "" {
-		t.watch.key = withoutInfix(t.Log)
+		t.watch.key = zoneKeyOf(t.Log)
 	}
 	return t.watch.key
 }
@@ -95,7 +106,7 @@ func (f *Follower) learnZone(t *followed, e *Entry) {
 		w.judged = e.End
 		f.judgeZone(t, e)
 	}
-	w.shift = f.zones[t.zoneKey()].timeOf(e) - e.Time
+	w.shift = f.zones[t.zoneKey()].timeOf(e, t.Content.Modified) - e.Time
 }
 
 // judgeZone counts an entry without a zone that has just been written.
@@ -110,7 +121,7 @@ func (f *Follower) judgeZone(t *followed, e *Entry) {
 	case written == e.Time: // One line that is right in the assumed zone is enough to go back to it.
 		w.lines = 0
 		delete(f.zones, t.zoneKey())
-	case written == f.zones[t.zoneKey()].timeOf(e) || time.Since(w.strayed) < zoneTolerance:
+	case written == f.zones[t.zoneKey()].timeOf(e, t.Content.Modified) || time.Since(w.strayed) < zoneTolerance:
 		w.lines = 0
 	case w.lines == 0 || offset != w.offset:
 		w.offset, w.lines, w.firstSize = offset, 1, t.Content.Size

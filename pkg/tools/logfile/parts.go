@@ -4,20 +4,27 @@ import (
 	"bytes"
 	"slices"
 	"time"
+	"unicode/utf8"
 
+	"logstore/internal/truncate"
 	"logstore/pkg/model"
 )
 
 // dockerPartSize is the size at which Docker cuts a line.
 const dockerPartSize = 16 << 10
 
+// maxPartsSize bounds a container's line, since a program may never end one. Whether the store takes a line below that
+// size is left to the store: package pushtool cuts what it refuses.
+const maxPartsSize = 4 << 20
+
 // partialLines are the beginnings of lines that a container runtime has cut, at most one for each of the container's
 // streams. Parts of stdout and stderr may lie between each other.
 type partialLines []Entry
 
 // join adds a part to the line of its stream, which is its only metadata. It returns the line if the part is the last
-// one, or if the line would otherwise grow beyond maxText.
-func (p *partialLines) join(part Entry, last bool, maxText int) (line Entry, complete bool) {
+// one, or if the line has reached maxPartsSize.
+func (p *partialLines) join(part Entry, last bool) (line Entry, complete bool) {
+	rest := part
 	i := slices.IndexFunc(*p, func(e Entry) bool { return e.Metadata[0] == part.Metadata[0] })
 	if i >= 0 {
 		begun := (*p)[i]
@@ -25,16 +32,24 @@ func (p *partialLines) join(part Entry, last bool, maxText int) (line Entry, com
 		begun.Text, begun.End = append(begun.Text, part.Text...), part.End
 		part = begun
 	}
-	if last || len(part.Text)+2*dockerPartSize > maxText {
+	switch {
+	case last:
 		return part, true
+	case len(part.Text) < maxPartsSize:
+		*p = append(*p, part)
+		return Entry{}, false
 	}
-	*p = append(*p, part)
-	return Entry{}, false
+	// A character that this part only begins waits for the next part.
+	if end := len(truncate.Prefix(part.Text, len(part.Text)-1)); !utf8.FullRune(part.Text[end:]) {
+		part.Text, rest.Text = part.Text[:end], bytes.Clone(part.Text[end:])
+		*p = append(*p, rest)
+	}
+	return part, true
 }
 
 // addPart passes a container's line on to its stream, once the line has all its parts.
 func (r *Reader) addPart(part Entry, role lineRole) {
-	line, complete := r.parts.join(part, role == lastPart, r.opts.MaxText)
+	line, complete := r.parts.join(part, role == lastPart)
 	if !complete {
 		return
 	}

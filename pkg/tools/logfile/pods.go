@@ -15,12 +15,13 @@ import (
 type Container struct {
 	Namespace string
 	Pod       string
+	UID       string
 	Name      string
 }
 
 // podFile matches the files of the kubelet: pods/NAMESPACE_POD_UID/CONTAINER/N.log, and their rotated names. No part
 // can have an underscore.
-var podFile = regexp.MustCompile(`/pods/([^/_]+)_([^/_]+)_[^/_]+/([^/]+)/\d+\.log(\.[^/]+)?$`)
+var podFile = regexp.MustCompile(`/pods/([^/_]+)_([^/_]+)_([^/_]+)/([^/]+)/\d+\.log(\.[^/]+)?$`)
 
 // ContainerOf returns the container whose log has an absolute path, or is the target of a link with that path.
 func ContainerOf(path string) (Container, bool) {
@@ -28,7 +29,7 @@ func ContainerOf(path string) (Container, bool) {
 	if m == nil {
 		return Container{}, false
 	}
-	return Container{Namespace: m[1], Pod: m[2], Name: m[3]}, true
+	return Container{Namespace: m[1], Pod: m[2], UID: m[3], Name: m[4]}, true
 }
 
 // podFileOf returns the file of the kubelet to which a link in /var/log/containers points, or else the path itself.

@@ -246,11 +246,11 @@ func TestPartsOfContainerLines(t *testing.T) {
 		docker(3, "stdout", " line\r\n")+docker(4, "stdout", "cut"), Options{}))
 	// A shipper has removed all line ends.
 	require.Len(t, entries(t, docker(1, "stdout", "a")+docker(2, "stdout", "b"), Options{}), 2)
-	// A line that is too long for the store is stored in pieces.
+	// A line that never ends is read in pieces.
 	part := "2025-03-14T08:15:01Z stdout P " + strings.Repeat("x", dockerPartSize) + "\n"
-	pieces := entries(t, strings.Repeat(part, 20), Options{})
+	pieces := entries(t, strings.Repeat(part, 300), Options{})
 	require.Len(t, pieces, 2)
-	require.Equal(t, 20*dockerPartSize, strings.Count(strings.Join(pieces, ""), "x"))
+	require.Equal(t, 300*dockerPartSize, strings.Count(strings.Join(pieces, ""), "x"))
 }
 
 func TestTimesOfObjects(t *testing.T) {

@@ -30,6 +30,10 @@ type pushFlags struct {
 	follow, restart  bool
 	positions        string
 	host             string
+	node             string
+	events           bool
+	apiServer        string
+	listen           string
 	exclude          logfile.Exclusions
 	journal          bool
 	journalDirectory string
@@ -92,6 +96,12 @@ container, image, compose_project and compose_service. In a pattern, ** stands f
   logstore push -follow /var/log/nginx '/srv/**/*.log'
   logstore push -follow -host=$HOSTNAME -journal -exclude='debug*' /var/log/shop /var/lib/docker/containers
 
+On Kubernetes, -node names each service after its workload, and -kubernetes-events sends a line for each container that
+dies and for each Event that is a warning. The Helm chart runs both commands:
+
+  logstore push -follow -node=$NODE /var/log/pods
+  logstore push -kubernetes-events
+
 Lines of the standard input get the time at which they were read, unless -input=log is given. Only the lines of a crash are joined,
 unless -first-line is given:
 
@@ -126,7 +136,7 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	retries := set.Lookup("retries")
 	_ = retries.Value.Set("10") // a number is valid
 	retries.DefValue = "10"
-	retries.Usage = "maximum number of retries after status 429, 5xx or a failed connection; with -follow no maximum, unless this flag is given"
+	retries.Usage = "maximum number of retries after status 429, 5xx or a failed connection; with -follow and -kubernetes-events no maximum, unless this flag is given"
 	p.set = set
 	p.labels, p.metadata = map[string]string{}, map[string]string{}
 	set.Func("label", "stream label as `NAME=VALUE`; may be repeated", cli.Pairs(p.labels))
@@ -163,6 +173,17 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.StringVar(&p.host, "host", "", "`NAME` for the host label; unlike -label, this flag does not turn off the "+
 		"automatic filename and service_name labels. By default, plain files get the machine's name as the label "+
 		"pushed_from instead, except in the container image; -host= sets neither")
+	set.StringVar(&p.node, "node", "", "`NAME` of this Kubernetes node. The kubelet's files get it as the label node, "+
+		"in place of host and filename, and their workload as service_name")
+	set.BoolFunc("kubernetes-events", "watch the Pods and Events of the cluster in which this runs, instead of "+
+		"reading files; with =URL, those of the cluster behind kubectl proxy", func(value string) error {
+		if p.events = value != "false"; value != "true" {
+			p.apiServer = value
+		}
+		return nil
+	})
+	set.StringVar(&p.listen, "listen", "", "`ADDRESS`, such as :9100, at which -follow and -kubernetes-events serve "+
+		"/metrics; by default no port is opened")
 	set.StringVar(&p.positions, "positions", "", "`FILE` in which -follow keeps its positions; by default, a file "+
 		"for this store, tenant, labels and paths in $XDG_STATE_HOME/logstore or ~/.local/state/logstore")
 	set.BoolVar(&p.restart, "restart", false,
@@ -189,6 +210,10 @@ func (p *pushFlags) check(fromStdin bool) error {
 		return cli.Usagef("-journal needs -follow, and cannot be combined with -input=jsonl")
 	case p.firstLine != nil && (!p.join || p.input == inputJSONL):
 		return cli.Usagef("-first-line joins lines, so it cannot be combined with -join=false or -input=jsonl")
+	case p.listen != "" && !p.isService():
+		return cli.Usagef("-listen is only for -follow and -kubernetes-events")
+	case p.isGiven("node") && p.node == "":
+		return cli.Usagef("-node is empty: give the name of the node, as kubectl get nodes shows it")
 	case p.positions != "" && !p.follow:
 		return cli.Usagef("-positions is only for -follow")
 	case p.lines < 1 || p.bytes < 1 || p.wait <= 0:
@@ -228,14 +253,17 @@ func (p *pushFlags) run(ctx context.Context, io *cli.IO, args []string) error {
 }
 
 func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
-	if len(args) == 0 && !p.journal {
+	if p.events && (len(args) > 0 || p.follow) {
+		return cli.Usagef("-kubernetes-events reads no files: write its URL after =, and run -follow separately")
+	}
+	if len(args) == 0 && !p.journal && !p.events {
 		args = []string{"-"}
 	}
 	if err := p.check(slices.Contains(args, "-")); err != nil {
 		return err
 	}
-	if p.follow {
-		return p.followFiles(ctx, io, cl, args)
+	if p.isService() {
+		return p.runService(ctx, io, cl, args)
 	}
 	to := newPusher(p, cl, io)
 	err := to.run(ctx, args)

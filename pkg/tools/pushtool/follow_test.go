@@ -89,6 +89,8 @@ type service struct {
 	*memoryStore
 	home string
 	logs string
+	// pusher is that of the last start.
+	pusher *pusher
 }
 
 func asService(t *testing.T, test func(s *service)) {
@@ -110,7 +112,7 @@ func (s *service) start(args ...string) (stop func() error) {
 	require.NoError(s, err)
 	p := newPusher(flags, cl, &cli.IO{Stderr: s.memoryStore, LookupEnv: env})
 	ctx, cancel := context.WithCancel(s.Context())
-	p.push = p.retrying(ctx, s.push)
+	s.pusher, p.push = p, p.retrying(ctx, s.push)
 	ended := make(chan error, 1)
 	go func() { ended <- p.ship(ctx, set.Args()) }()
 	synctest.Wait()

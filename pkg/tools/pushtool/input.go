@@ -29,6 +29,10 @@ type pushSource struct {
 	to    chan<- []pushItem
 	// surveyed has the options with which files were read before.
 	surveyed map[string]logfile.Options
+	// These place the lines of files that share a stream, as those of a shipper do.
+	paths     []string
+	numbering logfile.Numbering
+	lanes     lanes
 }
 
 // newPushSource finds the files and sorts them.
@@ -46,6 +50,10 @@ func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource,
 		return nil, errors.New("there is no standard input")
 	}
 	var err error
+	if s.paths, _, err = splitPipes(names); err != nil {
+		return nil, err
+	}
+	s.numbering = logfile.Numbering{}
 	if s.files, err = logfile.Find(names, p.flags.exclude, func(err error) {
 		p.io.Notef("skipped %v",
 			err)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"logstore/internal/imageargs"
+	"logstore/pkg/tools/kube"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -32,7 +33,11 @@ func (p *pusher) labelsOf(log string) map[string]string {
 
 	labels := map[string]string{}
 	service := serviceOf(log)
-	if c, ok := logfile.ContainerOf(log); ok {
+	if c, ok := logfile.ContainerOf(log); ok && p.flags.node != "" {
+		labels = kube.Container(c).Labels(p.flags.node)
+		maps.Copy(labels, p.flags.labels)
+		return labels
+	} else if ok {
 		labels["namespace"], labels["pod"], labels["container"] = c.Namespace, c.Pod, c.Name
 		service = c.Name
 	} else if c, err := logfile.DockerContainerOf(log); c != nil {

@@ -20,6 +20,11 @@ type lanes struct {
 // lanesRemembered bounds the memory of lanes to about 5 MB.
 const lanesRemembered = 1 << 16
 
+// sharesStream reports whether other logs may have the stream of a file, given the absolute paths of the command.
+func (p *pushFlags) sharesStream(paths []string, file string) bool {
+	return len(p.labels) > 0 && (len(paths) != 1 || paths[0] != file)
+}
+
 // place returns the timestamp for an entry with a time.
 func (l *lanes) place(e *logfile.FollowedEntry) int64 {
 	log := xxhash.Sum64String(e.Log)

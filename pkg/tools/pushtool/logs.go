@@ -31,6 +31,8 @@ type logConverter struct {
 	exported, looked bool
 	// followed is set if the times of the entries keep equal lines apart already.
 	followed bool
+	// place replaces pushTimes.unique for a file that shares its stream, so that a follower can continue the push.
+	place func(logfile.Entry) int64
 	// file is the key in pushState, done the position that an earlier push reached.
 	file    string
 	done    int64
@@ -64,7 +66,9 @@ func (c *logConverter) convert(e logfile.Entry) (pushItem, error) {
 		out.entry.Timestamp = c.p.times.now()
 		return out, nil
 	}
-	if !c.followed {
+	if c.place != nil {
+		out.entry.Timestamp = c.place(e)
+	} else if !c.followed {
 		out.entry.Timestamp = c.p.times.unique(c.labels, e.Time)
 	}
 	c.summary.span.add(e.Time)
@@ -112,6 +116,10 @@ func (s *pushSource) readLog(ctx context.Context, f logfile.Found) error {
 	defer file.Close()
 	c := s.p.converter(f.Path, s.p.labelsOf(logfile.LogName(f.Path)))
 	c.file, c.done = f.Path, s.p.state.done(f.Path)
+	if path, err := filepath.Abs(f.Path); err == nil && s.flags.sharesStream(s.paths, path) {
+		describe := s.numbering.Begin(logfile.LogName(path))
+		c.place = func(e logfile.Entry) int64 { return s.lanes.place(new(describe(e))) }
+	}
 	if c.done > 0 && !s.flags.quiet {
 		s.p.io.Notef("%s: resuming an interrupted push; use -restart to start over", f.Path)
 	}

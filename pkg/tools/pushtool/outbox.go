@@ -90,6 +90,11 @@ func (o *outbox) remove(parcels []*parcel) {
 	o.parcels = slices.DeleteFunc(o.parcels, func(p *parcel) bool { return p.settled })
 }
 
+// has reports whether the outbox has entries of a log.
+func (o *outbox) has(log string) bool {
+	return slices.ContainsFunc(o.parcels, func(p *parcel) bool { return p.log == log })
+}
+
 // halve returns two halves of parcels with more than one entry. A single parcel is replaced by two.
 func (o *outbox) halve(parcels []*parcel) (a, b []*parcel) {
 	if len(parcels) == 1 {

@@ -14,6 +14,8 @@ import (
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
 	"logstore/internal/atomicfile"
+	"logstore/internal/diskbudget"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
@@ -198,7 +200,32 @@ func appendDurably(path string, text []byte) error {
 func (f *positionsFile) owns(path string) bool {
 	rest, ok := strings.CutPrefix(path, f.path)
 	return f.path != "" && ok &&
-		(rest == "" || rest == ".lock" || rest == atomicfile.DamagedSuffix || strings.HasPrefix(rest, ".tmp-"))
+		(rest == "" || rest == ".lock" || rest == atomicfile.DamagedSuffix || strings.HasPrefix(rest, ".tmp-") ||
+			filepath.Dir(path) == f.copies())
+}
+
+// copies returns the directory for the unread rest of deleted files.
+func (f *positionsFile) copies() string { return f.path + ".unread" }
+
+// maxCopies bounds the size of that directory.
+const maxCopies = 1 << 30
+
+// roomForCopies returns the bytes that may be added to it. Half of the free disk stays, also for the positions.
+func (f *positionsFile) roomForCopies() int64 {
+	if f.path == "" {
+		return 0
+	}
+	room := int64(maxCopies)
+	entries, _ := os.ReadDir(f.copies()) // Most often there is no directory.
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil {
+			room -= diskbudget.Occupied(info)
+		}
+	}
+	if used, size, err := filesystem.DiskSpace(filepath.Dir(f.path)); err == nil {
+		return min(room, (size-used)/2)
+	}
+	return room
 }
 
 func (f *positionsFile) close() {

@@ -32,6 +32,7 @@ type pusher struct {
 	client   *client.Client
 	io       *cli.IO
 	progress *cli.Progress
+	metrics  metrics
 	state    *pushState
 	// push sends a request, with all retries.
 	push pushFunc
@@ -58,7 +59,15 @@ func newPusher(p *pushFlags, cl *client.Client, io *cli.IO) *pusher {
 	push := func(ctx context.Context, streams []wire.PushStream) error {
 		return cl.Push(ctx, streams, p.compression)
 	}
-	return &pusher{flags: p, client: cl, io: io, progress: progress, push: push, machineLabel: pushedFromLabel}
+	return &pusher{
+		flags:        p,
+		client:       cl,
+		io:           io,
+		progress:     progress,
+		metrics:      newMetrics(),
+		push:         push,
+		machineLabel: pushedFromLabel,
+	}
 }
 
 // pushBatch is the next request.
@@ -198,6 +207,7 @@ func (p *pusher) flush(ctx context.Context) error {
 	if err := p.send(ctx, b.request()); err != nil {
 		return err
 	}
+	p.metrics.unread.Sub(float64(b.bytes))
 	p.state.note(b.read)
 	return nil
 }
@@ -231,8 +241,8 @@ func (p *pusher) count(streams []wire.PushStream, err error) error {
 	tooLarge := errors.As(err, &refused) && refused.IsTooLarge()
 	lines, bytes := size(streams)
 	switch {
-	case refused != nil && refused.RejectsLines(), tooLarge && p.flags.follow: // One line must not stop a service.
-		if p.refused.requests++; p.refused.requests <= maxRefusals || p.flags.follow {
+	case refused != nil && refused.RejectsLines(), tooLarge && p.flags.isService(): // One line must not stop a service.
+		if p.refused.requests++; p.refused.requests <= maxRefusals || p.flags.isService() {
 			p.progress.End()
 			p.io.Notef("the store refused some or all of %s: %.600s", english.Plural(lines, "line"), refused.Message)
 		}
@@ -240,11 +250,13 @@ func (p *pusher) count(streams []wire.PushStream, err error) error {
 		if _, tooOld := refused.OldestAccepted(); tooOld && p.flags.follow { // The summary may be months away.
 			p.io.Notef("  lines are %s", reasonOf(refused))
 		}
-		lines, bytes = stored, bytes*stored/lines // The store does not say which lines it has refused.
+		p.metrics.lost.Add(float64(bytes - bytes*stored/lines)) // The store does not say which lines it has refused.
+		lines, bytes = stored, bytes*stored/lines
 	case err != nil:
 		return err
 	default:
 		p.span.addStreams(streams)
+		p.metrics.lastSuccess.SetToCurrentTime()
 	}
 	p.stored, p.bytes, p.requests = p.stored+lines, p.bytes+bytes, p.requests+1
 	p.progress.Add(int64(lines))

@@ -29,7 +29,7 @@ func (s *shipper) logOf(name string) *shippedLog {
 	labels := map[string]string{serviceLabel: name} // Each entry of the journal brings its own labels.
 	if name != logfile.JournalLog {
 		labels = s.labelsOf(name)
-		log.shared = len(s.flags.labels) > 0 && (len(s.paths) != 1 || s.paths[0] != name)
+		log.shared = s.flags.sharesStream(s.paths, name)
 	}
 	log.logConverter = s.converter(name, labels)
 	log.followed = true

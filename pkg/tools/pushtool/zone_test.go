@@ -161,3 +161,29 @@ func TestFormatOfPositionsWithLabelAndZone(t *testing.T) {
 	require.NoError(t, err)
 	require.JSONEq(t, string(golden), string(written))
 }
+
+func TestTheZoneOfOneSenderMovesNoLineOfAnother(t *testing.T) {
+	for _, c := range []struct {
+		taught, other string
+		ahead         time.Duration
+	}{
+		{"10.0.0.1.log", "10.0.0.2.log", 2 * time.Hour},
+		{"2000-01-01-10.0.0.1.log", "2000-01-01-10.0.0.2.log", 2 * time.Hour},
+		{"all.log", "all.log", -time.Hour},
+	} {
+		asService(t, func(s *service) {
+			p := newProgram(s, c.ahead)
+			p.file = c.taught
+			s.write(c.taught, "")
+			stop := s.start(noZone, s.logs)
+			p.log(5, 3*time.Second)
+			_ = stop()
+			time.Sleep(3 * time.Hour)
+			p.file, p.ahead = c.other, 0
+			p.log(2, time.Minute)
+			require.NoError(s, os.Chtimes(filepath.Join(s.logs, c.other), time.Now(), time.Now()))
+			_ = s.runFor(10*time.Second, noZone, s.logs)
+			require.Subset(s, []int{0, 1, 2}, p.misplaced(), "only the lines that teach the zone: %v", c)
+		})
+	}
+}
