@@ -80,11 +80,21 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 		return false
 	case level != logline.Warn:
 		return true
-	case announcesMore(r.pending.Text), remark.Match(line), logline.IsCause(line):
+	case announcesMore(r.pending.Text), remark.Match(line), logline.IsCause(line), isInQuotedException(r.pending.Text),
+		r.report.begun && exceptionData.Match(line):
 		return false
 	}
 	r.report.refused = r.report.proofFor(r.pending.Text, line, kind)
 	return true
+}
+
+// exceptionData matches the values that an exception prints below its frames, such as "Error Number:1205,State:51".
+var exceptionData = regexp.MustCompile(`^[\w ]+:[\w-]+(,[\w ]+:[\w-]+)+$`)
+
+// isInQuotedException reports whether an entry quotes an exception in a bracket that is still open.
+func isInQuotedException(entry []byte) bool {
+	first, _, _ := bytes.Cut(entry, []byte{'\n'})
+	return quotesException(first) && bytes.Count(entry, []byte{'['}) > bytes.Count(entry, []byte{']'})
 }
 
 // hasUnreadableDate reports whether a line has its time of day where the headers of the text have theirs, but no date

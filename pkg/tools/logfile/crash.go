@@ -2,6 +2,8 @@ package logfile
 
 import (
 	"bytes"
+	"errors"
+	"io"
 
 	"logstore/pkg/format/logline"
 )
@@ -169,16 +171,56 @@ func hasHeader(line []byte) bool {
 	return hasPrefix(line, `{"`) || hasLevel(line, false) || logline.Parse(line).Time != nil
 }
 
-// nextRawOrCrash is nextRaw, but returns all lines of a crash report together. No other line waits for the next one.
+// nextRawOrCrash is nextRaw, but returns all lines of a crash report together, and a warning or an error together with
+// the trace that has arrived with it. No other line waits for the next one.
 func (r *Reader) nextRawOrCrash() (Entry, error) {
-	begin := r.lines.offset
+	if e, ok := r.flush(); ok {
+		return e, nil
+	}
 	e, err := r.nextRaw()
 	if err != nil {
 		return e, err
 	}
+	if crash := newReport(e.Text, logline.ReportLineOf(e.Text)); crash.begun {
+		r.readReport(&e, crash)
+		return e, nil
+	}
+	if !r.precedesOwnTrace(e.Text) {
+		return e, nil
+	}
 
-	crash := newReport(e.Text, logline.ReportLineOf(e.Text))
-	for blank := 0; crash.begun && !r.isDue(begin); {
+	trace, _ := r.nextRaw() // The line is buffered.
+	r.readReport(&trace, report{begun: true, awaitsException: hasPrefix(trace.Text, "Traceback ")})
+	// A trace after which the output ends may be the program's crash, which a warning would hide.
+	mayBeCrash := errors.Is(r.lines.err, io.EOF) && r.lines.at == r.lines.end && levelOfEntry(e.Text) == logline.Warn
+	if mayBeCrash || len(e.Text)+1+len(trace.Text) > r.opts.MaxText {
+		r.complete = append(r.complete, trace)
+	} else {
+		e.Text, e.End = append(append(e.Text, '\n'), trace.Text...), trace.End
+	}
+	return e, nil
+}
+
+// precedesOwnTrace reports whether a line is a warning or an error, and a trace follows in what has been read. A logger
+// of JSON has its traces within its objects.
+func (r *Reader) precedesOwnTrace(line []byte) bool {
+	next, rest, isBuffered := bytes.Cut(r.lines.buf[r.lines.at:r.lines.end], []byte{'\n'})
+	if !isBuffered || hasPrefix(line, "{") {
+		return false
+	}
+	kind := logline.ReportLineOf(next)
+	second, _, _ := bytes.Cut(rest, []byte{'\n'})
+	if kind != logline.Traceback && !logline.IsFrame(next) &&
+		(!isClass(kind) || !hasQualifiedClass(next) && !logline.IsFrame(second)) {
+		return false
+	}
+	level := levelOfEntry(line)
+	return !logline.IsFrame(line) && (level == logline.Warn || level.IsError())
+}
+
+// readReport adds the lines that continue a report to the entry of its first line.
+func (r *Reader) readReport(e *Entry, crash report) {
+	for begin, blank := e.End-1, 0; !r.isDue(begin); {
 		line, err := r.lines.next()
 		if err != nil {
 			break // The next call gets the error again.
@@ -198,5 +240,4 @@ func (r *Reader) nextRawOrCrash() (Entry, error) {
 		e.End = r.lines.offset
 		blank = 0
 	}
-	return e, nil
 }
