@@ -18,7 +18,7 @@ func (p *parser) readBracket(i int) int {
 	from := skipBlanks(p.line[:to], i+1)
 	w := &p.pending
 	timed := p.readTimeInBracket(&from, to)
-	if p.level == NoLevel && !w.pairs && (w.words == 0 || !p.time.empty()) && from < to {
+	if p.level == NoLevel && !(w.pairs && w.text) && (w.words == 0 || !p.time.empty()) && from < to {
 		if p.level = p.levelInBracket(from, to); p.level != NoLevel {
 			return p.commit(end)
 		}

@@ -1,6 +1,9 @@
 package logline
 
-import "bytes"
+import (
+	"bytes"
+	"regexp"
+)
 
 // A runtime that reports a crash writes no level. Its report is known by the way in which one of its lines begins: with
 // a phrase of the runtime, or with the class of an exception. A line that has these words further on only mentions
@@ -33,8 +36,13 @@ func hasCrash(line []byte, timeEnd, start int, words func([]byte) Level) bool {
 		}
 		return line[header:]
 	}
-	return isCrash(after(start), words) || timeEnd < start && beginsCrash(after(timeEnd))
+	return isCrash(after(start), words) || timeEnd < start && beginsCrash(after(timeEnd)) ||
+		at(line, timeEnd+1) == '-' && classAndFrame.Match(line[timeEnd:min(len(line), timeEnd+maxCrashLine)])
 }
+
+// classAndFrame matches the report of an uncaught exception after a time: " - ArgumentError - no stock:", and then a
+// frame of Ruby. The classes of Ruby have any name, so the frame is the evidence.
+var classAndFrame = regexp.MustCompile("^ - [A-Z][\\w:]* - (?s:.*):\\r?\\n\\t\\S+:\\d+:in [`']")
 
 // isCrash is IsCrash with the function that finds the level of a first line by its words.
 func isCrash(message []byte, words func([]byte) Level) bool {

@@ -46,7 +46,7 @@ func (p *parser) readLevel(i int) int {
 
 // commitLevel extends the header by a level whose name ends at end. Color codes may lie between end and after.
 func (p *parser) commitLevel(level Level, end, after int) int {
-	p.level = level
+	p.level, p.closed = level, p.closed || p.pending.pairs // Pairs have named the source.
 	if wideAt(p.line, after) == ':' {
 		return p.commit(after + wideLen)
 	}
@@ -97,7 +97,7 @@ func (p *parser) isLevelField(word []byte, kind spelling, capitals bool, after i
 		delimited = true
 	}
 	switch {
-	case w.pairs:
+	case w.pairs && (w.text || !capitals):
 		return false
 	case kind == ordinaryWord:
 		return capitals && delimited

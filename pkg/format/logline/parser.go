@@ -59,6 +59,8 @@ type pending struct {
 	// delimited is set if a separator or a bracket is among the words, and pairs if a key=value is.
 	delimited bool
 	pairs     bool
+	// text is set once the words may be of a message: there is prose, a pair that goes on, or a word after a pair.
+	text bool
 }
 
 func (p *parser) run() {

@@ -1,6 +1,9 @@
 package logline
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // shape is the set of the classes of the bytes in a word.
 type shape uint16
@@ -88,7 +91,9 @@ func (p *parser) readWord(i int) int {
 			return next
 		}
 	}
-	if p.closed || w.words == maxPending || p.level != NoLevel && w.words > 0 {
+	isField := s&hasEquals != 0 && isHeaderPair(p.line[i:end])
+	w.text = w.text || !isField && (w.pairs || s&hasEquals != 0 || s.prose())
+	if p.closed || w.words >= maxPending && (w.text || !isField) || p.level != NoLevel && w.words > 0 {
 		return stop
 	}
 	if s.prose() {
@@ -105,6 +110,14 @@ func (p *parser) readWord(i int) int {
 		return p.commit(end) // A column with the name of a component.
 	}
 	return end
+}
+
+// isHeaderPair reports whether a word is a pair after which the level may follow: its value ends with the word, and it
+// states neither the level nor the message.
+func isHeaderPair(word []byte) bool {
+	name, _, _ := bytes.Cut(word, []byte{'='})
+	isOwnField := slices.Contains(MessageNames, string(name)) || slices.Contains(defaultLevelFields, string(name))
+	return !isOwnField && !bytes.ContainsAny(word, `"'[({`)
 }
 
 // readName reads a word with dots, colons or brackets: a call site, a process, a logger, or a level joined to a name.
