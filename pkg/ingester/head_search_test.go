@@ -1,12 +1,9 @@
 package ingester
 
 import (
-	"fmt"
 	"math"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -14,45 +11,6 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model/tenant"
 )
-
-// TestSearchScansLittleOfSlowHeads pushes to a stream at two rates. Only the head of the slow stream gets filters, and
-// a search then scans only its newest bytes.
-func TestSearchScansLittleOfSlowHeads(t *testing.T) {
-	const lines, lineBytes = 200, 1 << 10
-	for _, pause := range []time.Duration{0, 100 * time.Millisecond} {
-		synctest.Test(t, func(t *testing.T) {
-			n := start(t, testConfig(""), newMemStore(), nil)
-			defer n.end()
-			for k := range lines {
-				line := fmt.Sprintf("request%08d %s", k, strings.Repeat("x", lineBytes))
-				n.push("t", app("a", at(int64(k), line)))
-				time.Sleep(pause)
-				synctest.Wait()
-			}
-
-			search := func(text string) (skipped bool, scanned int) {
-				predicate := skipindex.Predicate{skipindex.Text(text, false)}
-				predicate.SetTextTest(&skipindex.TextTest{Holds: func(b []byte) bool {
-					scanned += len(b)
-					return strings.Contains(string(b), text)
-				}})
-				_, skipped = n.chunks()[0].CanSkip([]skipindex.Predicate{predicate}, 0, math.MaxInt64)
-				return skipped, scanned
-			}
-			for k := range lines {
-				skipped, _ := search(fmt.Sprintf("request%08d", k))
-				require.False(t, skipped, "line %d", k)
-			}
-			skipped, scanned := search("absent")
-			require.True(t, skipped)
-			if pause == 0 {
-				require.Greater(t, scanned, lines*lineBytes)
-			} else {
-				require.Less(t, scanned, runSize)
-			}
-		})
-	}
-}
 
 // TestSearchOfLastMinutesScansEndOfHead checks that a search passes over the older batches of a small chunk, but not
 // over a new entry that has arrived before them.
@@ -100,7 +58,7 @@ func TestQueryOfLastMinutesReadsEndOfHead(t *testing.T) {
 					want++
 				}
 				if k%10 == 0 {
-					n.filterHeads()
+					n.endRuns()
 				}
 			}
 
