@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # Runs the image, Compose, the gateways and the chart beside the real programs: deploy-test.sh [PART...]. As root.
 #
-# The parts are image, compose, gateway, signin, minio, seaweedfs, pods and chart. make tools DOCKER=1 installs Docker
-# and nginx. Where there is micromamba, this script installs the other programs from conda-forge into bin/deploy-tools, or into
+# The parts are image, compose, gateway, signin, minio, seaweedfs, pods, chart and kubelet. make tools DOCKER=1 installs
+# Docker and nginx. The kubelet needs cgroup v1, and Debian's containerd, busybox-static and containernetworking-plugins.
+# Where there is micromamba, this script installs the other programs from conda-forge into bin/deploy-tools, or into
 # $DEPLOY_TOOLS. Each part runs in a network of its own, which reaches no other host. The last lines say what passed,
 # failed or was skipped.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 parts=("$@")
-(($#)) || parts=(image compose gateway signin minio seaweedfs pods chart)
+(($#)) || parts=(image compose gateway signin minio seaweedfs pods chart kubelet)
 tools=${DEPLOY_TOOLS:-$PWD/bin/deploy-tools}
 export LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} LOGSTORE_DEPLOY_TEST=1
 export PATH=$tools/proxies/sbin:$tools/proxies/bin:$tools/new/bin:$tools/seaweedfs/bin:$PATH:/usr/sbin
@@ -28,8 +29,8 @@ conda() {
 
 ((EUID == 0)) || { echo "deploy-test: needs root, for Docker and for network namespaces" >&2 && exit 1; }
 # Debian's nginx is too old for the gateway of Compose.
-[[ ${parts[*]} =~ ^(image|seaweedfs|pods)$ ]] || conda proxies 'nginx>=1.28' oauth2-proxy
-if [[ ! ${parts[*]} =~ ^(image|signin|seaweedfs|pods)$ ]]; then
+[[ ${parts[*]} =~ ^(image|seaweedfs|pods|kubelet)$ ]] || conda proxies 'nginx>=1.28' oauth2-proxy
+if [[ ! ${parts[*]} =~ ^(image|signin|seaweedfs|pods|kubelet)$ ]]; then
 	./scripts/install-test-tools.sh local
 	conda new docker-compose minio-server minio-client etcd kubernetes-server 'kubernetes-helm>=4'
 	# The oldest Kubernetes that the chart allows.
@@ -94,9 +95,14 @@ for part in "${parts[@]}"; do
 			results+=("skipped chart on Kubernetes 1.25: needs micromamba")
 		fi
 		;;
+	kubelet)
+		./scripts/install-test-tools.sh local
+		conda node kubernetes-server kubernetes-node kubernetes-client 'kubernetes-helm>=4' etcd coredns
+		PATH=$tools/node/bin:$PWD/bin:$PATH tests kubelet TestRealKubelet
+		;;
 	*) echo "deploy-test: there is no part $part" >&2 && exit 2 ;;
 	esac
 done
 printf 'deploy-test: %s\n' "${results[@]}" \
-	"not run here: the shippers of docs/shippers.md, Grafana, ingress controllers, a kubelet, systemd, goreleaser"
+	"not run here: the shippers of docs/shippers.md, Grafana, ingress controllers, systemd, goreleaser"
 [[ ${results[*]} != *FAILED* ]]

@@ -12,6 +12,7 @@ import (
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
+	rbac "k8s.io/api/rbac/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -27,18 +28,22 @@ type object interface {
 
 // kinds has a constructor for each kind of object that the chart may use.
 var kinds = map[string]func() object{
-	"v1/ConfigMap":                            func() object { return new(core.ConfigMap) },
-	"v1/Secret":                               func() object { return new(core.Secret) },
-	"v1/Service":                              func() object { return new(core.Service) },
-	"v1/ServiceAccount":                       func() object { return new(core.ServiceAccount) },
-	"apps/v1/StatefulSet":                     func() object { return new(apps.StatefulSet) },
-	"apps/v1/Deployment":                      func() object { return new(apps.Deployment) },
-	"policy/v1/PodDisruptionBudget":           func() object { return new(policy.PodDisruptionBudget) },
-	"autoscaling/v2/HorizontalPodAutoscaler":  func() object { return new(autoscaling.HorizontalPodAutoscaler) },
-	"networking.k8s.io/v1/Ingress":            func() object { return new(networking.Ingress) },
-	"networking.k8s.io/v1/NetworkPolicy":      func() object { return new(networking.NetworkPolicy) },
-	"monitoring.coreos.com/v1/ServiceMonitor": func() object { return new(monitoring.ServiceMonitor) },
-	"monitoring.coreos.com/v1/PrometheusRule": func() object { return new(monitoring.PrometheusRule) },
+	"v1/ConfigMap":        func() object { return new(core.ConfigMap) },
+	"v1/Secret":           func() object { return new(core.Secret) },
+	"v1/Service":          func() object { return new(core.Service) },
+	"v1/ServiceAccount":   func() object { return new(core.ServiceAccount) },
+	"apps/v1/StatefulSet": func() object { return new(apps.StatefulSet) },
+	"apps/v1/Deployment":  func() object { return new(apps.Deployment) },
+	"apps/v1/DaemonSet":   func() object { return new(apps.DaemonSet) },
+	"rbac.authorization.k8s.io/v1/ClusterRole":        func() object { return new(rbac.ClusterRole) },
+	"rbac.authorization.k8s.io/v1/ClusterRoleBinding": func() object { return new(rbac.ClusterRoleBinding) },
+	"monitoring.coreos.com/v1/PodMonitor":             func() object { return new(monitoring.PodMonitor) },
+	"policy/v1/PodDisruptionBudget":                   func() object { return new(policy.PodDisruptionBudget) },
+	"autoscaling/v2/HorizontalPodAutoscaler":          func() object { return new(autoscaling.HorizontalPodAutoscaler) },
+	"networking.k8s.io/v1/Ingress":                    func() object { return new(networking.Ingress) },
+	"networking.k8s.io/v1/NetworkPolicy":              func() object { return new(networking.NetworkPolicy) },
+	"monitoring.coreos.com/v1/ServiceMonitor":         func() object { return new(monitoring.ServiceMonitor) },
+	"monitoring.coreos.com/v1/PrometheusRule":         func() object { return new(monitoring.PrometheusRule) },
 }
 
 // decode decodes a file of objects. Unknown fields are an error, and so are two objects with the same name.
@@ -98,7 +103,9 @@ func TestObjects(t *testing.T) {
 			for _, o := range objects {
 				switch o := o.(type) {
 				case *apps.Deployment:
-					checkPods(t, objects, o.Spec.Selector, o.Spec.Template)
+					if !strings.HasSuffix(o.Name, "-events") { // TestShippers checks that one.
+						checkPods(t, objects, o.Spec.Selector, o.Spec.Template)
+					}
 				case *core.Service:
 					checkService(t, objects, o)
 				case *networking.Ingress:

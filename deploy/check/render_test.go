@@ -26,6 +26,8 @@ const (
 	chart    = "../helm/logstore"
 	plainDir = "../kubernetes"
 	sumFile  = "testdata/source.sum"
+	// plainShipper is not in plainDir, so that applying that directory again adds no second shipper.
+	plainShipper = "../shipper.yaml"
 )
 
 // cases returns the names of the values files.
@@ -91,6 +93,12 @@ var refused = map[string][]string{
 	"presistence":         {"presistence.size=1Gi"},
 	"the value persistence.sise is not known": {"persistence.sise=1Gi"},
 	"only one of basicAuth and bearer":        {"serviceMonitor.basicAuth.existingSecret=a", "serviceMonitor.bearer.existingSecret=b"},
+	"set shipper.tenant":                      {"shipper.enabled=true", "multiTenant=true"},
+	"set shipper.existingSecret":              {"shipper.enabled=true", "auth.existingSecret=users", "serviceMonitor.enabled=false"},
+	"for more replicas":                       {"storage=filesystem", "replicas=3"},
+	"replicas, readers":                       {"storage=filesystem", "readers.enabled=true"},
+	"readers, autoscaling":                    {"storage=filesystem", "autoscaling.enabled=true"},
+	"or no persistence":                       {"storage=filesystem", "persistence.enabled=false"},
 }
 
 func renderRefused(t *testing.T) {
@@ -117,6 +125,8 @@ func renderReused(t *testing.T) {
 		text := string(helm(t, "template", "logs", dir, "--set", "ingress.enabled=true,gateway.enabled=true"))
 		readers := helm(t, "template", "logs", dir, "--set", "readers.enabled=true")
 		require.EqualValues(t, 2, *find[*apps.Deployment](t, decode(t, string(readers)), "").Spec.Replicas, file)
+		shipper := helm(t, "template", "logs", dir, "--set", "shipper.enabled=true")
+		require.NotEmpty(t, find[*apps.DaemonSet](t, decode(t, string(shipper)), "").Spec.Template.Spec.PriorityClassName)
 		set := find[*apps.StatefulSet](t, decode(t, text), "")
 		require.Len(t, set.Spec.VolumeClaimTemplates, 1, file)
 		require.Contains(t, text, "client_max_body_size 100m;")
@@ -150,6 +160,7 @@ func TestRendered(t *testing.T) {
 	for name, want := range plain {
 		require.Equal(t, want, readFile(t, filepath.Join(plainDir, name)), "it is not what the chart gives: run make manifests")
 	}
+	require.Equal(t, splitPlain(readFile(t, "testdata/plainshipper.yaml"))["shipper.yaml"], readFile(t, plainShipper))
 	kustomization := readFile(t, filepath.Join(plainDir, "kustomization.yaml"))
 	for name := range plain {
 		require.Contains(t, kustomization, "- "+name+"\n")
@@ -165,7 +176,7 @@ func render(t *testing.T) {
 		values := "values/" + name + ".yaml"
 		helm(t, "lint", "--strict", chart, "-f", values)
 		release := "logs"
-		if name == "plain" {
+		if strings.HasPrefix(name, "plain") {
 			release = "logstore" // so that objects are named logstore, not logs-logstore
 		}
 		text := helm(t, "template", release, chart, "--namespace", "logs", "-f", values)
@@ -174,6 +185,8 @@ func render(t *testing.T) {
 	for name, text := range splitPlain(readFile(t, "testdata/plain.yaml")) {
 		require.NoError(t, os.WriteFile(filepath.Join(plainDir, name), []byte(text), 0o644))
 	}
+	shipper := splitPlain(readFile(t, "testdata/plainshipper.yaml"))["shipper.yaml"]
+	require.NoError(t, os.WriteFile(plainShipper, []byte(shipper), 0o644))
 	require.NoError(t, os.WriteFile(sumFile, []byte(sourceSum(t)+"\n"), 0o644))
 }
 

@@ -54,8 +54,6 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
-    
-
 ---
 # What the secret says of the bucket comes before this.
 apiVersion: v1

@@ -13,7 +13,6 @@ spec:
     app.kubernetes.io/instance: logstore
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.
 apiVersion: v1

@@ -1,6 +1,6 @@
 # Run by: promtool test rules deploy/monitoring/alerts_test.yaml
 # integration/deploy/alert_faults_test.go tries each rule with a passing and a lasting fault.
-rule_files: [../helm/logstore/files/alerts.yaml]
+rule_files: [../helm/logstore/files/alerts.yaml, ../helm/logstore/files/shipper-alerts.yaml]
 evaluation_interval: 1m
 tests:
   # The member c dies in minute 10. Its own metrics end, and the others forget it after five minutes.
@@ -92,3 +92,20 @@ tests:
       - {series: 'process_max_fds{job="other"}', values: '1024x300'}
     promql_expr_test:
       - {expr: 'sum_over_time(count(ALERTS)[5h:1m])', eval_time: 299m}
+  # The shipper a keeps up, b loses the store in minute 10, and c has no lines to send. b loses a file in minute 40.
+  - interval: 1m
+    input_series:
+      - {series: 'logstore_push_unread_bytes{pod="a"}', values: '900000x60'}
+      - {series: 'logstore_push_last_success_timestamp_seconds{pod="a"}', values: '0+60x60'}
+      - {series: 'logstore_push_unread_bytes{pod="b"}', values: '0x10 500x50'}
+      - {series: 'logstore_push_last_success_timestamp_seconds{pod="b"}', values: '0+60x10 600x50'}
+      - {series: 'logstore_push_lost_bytes_total{pod="b"}', values: '0x40 500x20'}
+      - {series: 'logstore_push_unread_bytes{pod="c"}', values: '0x60'}
+      - {series: 'logstore_push_last_success_timestamp_seconds{pod="c"}', values: '0x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 20m, exp_samples: []}
+      - expr: count by (pod, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - {labels: '{pod="b", alertname="LogstoreShipperBacklog"}', value: 1}
+          - {labels: '{pod="b", alertname="LogstoreShipperLostLines"}', value: 1}

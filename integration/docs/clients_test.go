@@ -27,19 +27,20 @@ func TestDaemonSet(t *testing.T) {
 			}
 		}
 	}
-	require.NoError(t, yaml.Unmarshal([]byte(checkoutFile(t, "deploy/push-daemonset.yaml")), &set))
+	require.NoError(t, yaml.Unmarshal([]byte(checkoutFile(t, "deploy/shipper.yaml")), &set))
 	store, machine := harness.NewProcess(t, t.TempDir()), t.TempDir()
 	store.Start()
 	args := set.Spec.Template.Spec.Containers[0].Args
 	args = append([]string{args[0], "-exclude=/var/log/pods/kube-system_*"}, args[1:]...)
 	for i := range args {
-		args[i] = harness.Expand(args[i], "/var/", machine+"/var/", "$(NODE)", "worker-1")
+		args[i] = harness.Expand(args[i], "/var/", machine+"/var/", "=/positions/", "="+machine+"/positions/",
+			"$(NODE)", "worker-1", ":9100", "127.0.0.1:0")
 	}
 	shipper := harness.NewBareProcess(t, machine, args...)
 	shipper.Env = []string{"LOKI_ADDR=" + store.URL}
 
 	const uid = "0b5c7c0e-6f0a-4c55-9a43-2f1d1f6f8a11"
-	web := filepath.Join(machine, "var/log/pods/shop_web-5d8f_"+uid, "web")
+	web := filepath.Join(machine, "var/log/pods/shop_web-0_"+uid, "app")
 	excluded := filepath.Join(machine, "var/log/pods/kube-system_dns-1_"+uid, "dns")
 	write := func(dir string, records ...string) {
 		require.NoError(t, os.MkdirAll(dir, 0o755))
@@ -52,9 +53,9 @@ func TestDaemonSet(t *testing.T) {
 	lines := func(selector string) []string {
 		return harness.QueryAll(t, store.URL, selector, time.Now().Add(-time.Hour), time.Now().Add(time.Minute))
 	}
-	const stream = `{namespace="shop", pod="web-5d8f", container="web", service_name="web", host="worker-1"}`
+	const stream = `{namespace="shop", pod="web-0", container="app", service_name="web", node="worker-1", filename=""}`
 
-	require.NoError(t, os.MkdirAll(filepath.Join(machine, "var/lib/logstore-push"), 0o755))
+	require.NoError(t, os.MkdirAll(filepath.Join(machine, "positions"), 0o755))
 	write(excluded, "F left out")
 	write(web, "P a long ", "F line")
 	shipper.Launch()
@@ -65,7 +66,7 @@ func TestDaemonSet(t *testing.T) {
 	write(web, "F after the rotation")
 	shipper.Launch()
 	harness.Eventually(t, patience, "the second line is shipped", func() bool { return len(lines(stream)) > 1 })
-	require.ElementsMatch(t, []string{"a long line", "after the rotation"}, lines(`{host="worker-1"}`))
+	require.ElementsMatch(t, []string{"a long line", "after the rotation"}, lines(`{node="worker-1"}`))
 }
 
 // TestGrafanaPage sends the requests that the settings of the page cause in Grafana.

@@ -29,7 +29,6 @@ metadata:
     app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.17.0
-
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -95,8 +94,6 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
-    
-
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -134,7 +131,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.

@@ -29,7 +29,6 @@ metadata:
     app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.17.0
-
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -77,8 +76,6 @@ data:
       aws: {endpoint: "${S3_ENDPOINT:}", bucketnames: "${S3_BUCKET}", access_key_id: "${S3_ACCESS_KEY:}", secret_access_key: "${S3_SECRET_KEY:}"}
     compactor: {retention_enabled: true}
     limits_config: {retention_period: 7d}
-    
-
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -98,7 +95,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.

@@ -54,7 +54,6 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
-
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -67,7 +66,6 @@ metadata:
     app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.17.0
-
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -128,8 +126,6 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
-    
-
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -212,7 +208,6 @@ data:
         }
       }
     }
-
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: v1
@@ -248,7 +243,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -268,7 +262,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.
@@ -341,7 +334,6 @@ spec:
       volumes:
         - {name: config, configMap: {name: logs-logstore-gateway}}
         - {name: tmp, emptyDir: {}}
-
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: apps/v1
@@ -454,7 +446,6 @@ spec:
           emptyDir: {}
         - name: data
           emptyDir: {}
-
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: autoscaling/v2

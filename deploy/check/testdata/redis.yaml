@@ -29,7 +29,6 @@ metadata:
     app.kubernetes.io/version: "0.17.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.17.0
-
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -100,8 +99,6 @@ data:
       retention_enabled: true
     limits_config:
       retention_period: 720h
-    
-
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -139,7 +136,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.

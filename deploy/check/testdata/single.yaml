@@ -58,8 +58,6 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
-    
-
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -97,7 +95,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.

@@ -54,7 +54,6 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
-
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -69,7 +68,6 @@ metadata:
     helm.sh/chart: logstore-0.17.0
   annotations:
     eks.amazonaws.com/role-arn: arn:aws:iam::123456789012:role/logs
-
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -130,8 +128,6 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
-    
-
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -169,7 +165,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http}
-
 ---
 # Source: logstore/templates/service.yaml
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.
@@ -221,7 +216,6 @@ spec:
       stabilizationWindowSeconds: 1800
       policies:
         - {type: Pods, value: 1, periodSeconds: 600}
-
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1

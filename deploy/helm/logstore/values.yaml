@@ -1,5 +1,25 @@
 # Number of members. Each stream is stored on two, so any one may fail. With three, new lines still get two replicas then.
-replicas: 3
+# If empty, there are three, or one with storage: filesystem.
+replicas: ""
+
+# Where logs and rules are kept: s3, or filesystem, which runs a single member on its volume. Changing it moves no data.
+storage: s3
+
+# Ship the logs of all pods, and a line for each container that dies (docs/kubernetes-logs.md).
+shipper:
+  enabled: false
+  # Required with multiTenant.
+  tenant: ""
+  # Required with auth.existingSecret: a Secret with the token, or the username and password, of a user with the scope write.
+  existingSecret: ""
+  # Flags of logstore push, such as -exclude=/var/log/pods/kube-system_* or -label=cluster=eu1.
+  extraArgs: []
+  # If empty: /var/lib/logstore-shipper/NAMESPACE/RELEASE on each node.
+  positionsDirectory: ""
+  # If empty: system-node-critical.
+  priorityClassName: ""
+  # If empty, the pods request what a node with 110 busy pods needs, and have no limits.
+  resources: {}
 
 # OrderedReady starts members one at a time, and an update never stops one while another is not ready.
 # Parallel starts them together, and an update ignores the state of the others.
@@ -17,6 +37,7 @@ imagePullSecrets: []
 # The configuration, in Loki's format. It is a template that may use .Values and .Release.
 # ${...} is expanded from the environment (-config.expand-env=true), which includes the S3 Secret described below.
 config: |
+  {{- $local := eq (toString .Values.storage) "filesystem" -}}
   auth_enabled: {{ .Values.multiTenant }}
   # After the signal to stop, a member serves on for as long as load balancers need to see that it is not ready.
   shutdown_delay: 5s
@@ -69,13 +90,16 @@ config: |
     configs:
       - from: "2024-01-01"
         store: boltdb-shipper
-        object_store: s3
+        object_store: {{ ternary "filesystem" "s3" $local }}
         schema: v13
         index: {prefix: index_, period: 24h}
   storage_config:
     boltdb_shipper:
       active_index_directory: /data/index
       cache_location: /data/index-cache
+    {{- if $local }}
+    filesystem: {directory: /data/chunks}
+    {{- else }}
     aws: &bucket
       endpoint: ${S3_ENDPOINT:}
       bucketnames: ${S3_BUCKET}
@@ -84,6 +108,7 @@ config: |
       secret_access_key: '${S3_SECRET_KEY:}'
       s3forcepathstyle: {{ .Values.s3.pathStyle }}
       insecure: {{ .Values.s3.insecure }}
+    {{- end }}
     {{- if .Values.redis.endpoint }}
     index_queries_cache_config:
       redis: {endpoint: {{ .Values.redis.endpoint | quote }}, password: "${REDIS_PASSWORD:}", expiration: 1h}
@@ -105,7 +130,7 @@ config: |
   {{- end }}
   # Rules are where all members find them.
   ruler:
-    storage: {type: s3, s3: *bucket}
+    storage: {{ ternary "{type: filesystem, local: {directory: /data/rules}}" "{type: s3, s3: *bucket}" $local }}
   compactor:
     working_directory: /data/compactor
     retention_enabled: {{ ne .Values.retention "0s" }}

@@ -112,6 +112,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 
 {{/* The configuration, with extraConfig in it. */}}
 {{- define "logstore.config" -}}
+{{- include "logstore.defaultReplicas" . -}}
 {{- $text := tpl .Values.config . -}}
 {{- if .Values.extraConfig -}}
 {{- /* What comes from the environment stays between quotes: it may hold anything. */ -}}
@@ -119,6 +120,24 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- regexReplaceAll "(?m): (\\$\\{[^}]*\\})$" $merged ": '${1}'" -}}
 {{- else -}}
 {{- $text -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Fills in an empty value replicas, which the templates among the values read, too. */}}
+{{- define "logstore.defaultReplicas" -}}
+{{- if eq (toString .Values.replicas) "" -}}
+{{- $_ := set .Values "replicas" (ternary 1 3 (eq (toString .Values.storage) "filesystem")) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Refuses a directory as the store for anything but one member with a volume: other pods would not see its lines. */}}
+{{- define "logstore.checkStorage" -}}
+{{- if eq (toString .Values.storage) "filesystem" -}}
+{{- if not (contains "filesystem" (include "logstore.config" .)) -}}
+{{- fail "storage is filesystem, but config does not use it: remove storage, or your own config" -}}
+{{- else if or (gt (int .Values.replicas) 1) (include "logstore.readers" .) .Values.autoscaling.enabled (not (include "logstore.persistent" .)) -}}
+{{- fail "storage: filesystem is for one member on its volume: for more replicas, readers, autoscaling or no persistence, use storage: s3" -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 

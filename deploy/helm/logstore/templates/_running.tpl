@@ -45,6 +45,6 @@ cluster cannot be seen, as any number might then undo what the autoscaler has do
 {{- $least := max 2 (int .Values.autoscaling.minReplicas) -}}
 {{- include "logstore.scaledReplicas" (dict "root" . "kind" "StatefulSet" "name" (include "logstore.fullname" .) "least" $least) -}}
 {{- else -}}
-{{- .Values.replicas -}}
+{{- include "logstore.defaultReplicas" . }}{{ .Values.replicas -}}
 {{- end -}}
 {{- end -}}

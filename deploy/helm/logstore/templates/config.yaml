@@ -1,5 +1,6 @@
 {{- include "logstore.checkValues" (dict "values" .Values "at" "" "root" .) }}
 {{- include "logstore.checkRetention" . }}
+{{- include "logstore.checkStorage" . }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,3 +1,4 @@
+{{- include "logstore.defaultReplicas" . }}
 {{- range .Values.extraObjects }}
 ---
 {{ if kindIs "string" . }}{{ tpl . $ }}{{ else }}{{ tpl (toYaml .) $ }}{{ end }}

@@ -25,4 +25,5 @@ metadata:
     {{- with .Values.prometheusRule.labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
+  {{- if (.Values.shipper).enabled }}{{ (.Files.Get "files/shipper-alerts.yaml" | fromYaml).groups | toYaml | nindent 4 }}{{ end }}
 {{- end }}

@@ -1,0 +1,3 @@
+# The installation of the README.
+storage: filesystem
+shipper: {enabled: true}
