@@ -96,7 +96,7 @@ func (t *timeline) lastRise(
 		if !hasRecovered && (total > 0 || to == end-1) && end-to <= to-from {
 			run.To = end
 		}
-		if !t.isRoutine(run, bursts) {
+		if !t.isRoutine(run, to-from, bursts) {
 			found, sizeBefore = run, earlierSize
 		}
 		bursts = append(bursts, burst{from: from, to: run.To, most: 2 * run.Errors})
@@ -111,21 +111,26 @@ type burst struct {
 	most     int64
 }
 
-// isRoutine reports whether a run repeats some earlier bursts, as that of an hourly job does: two that ended in the
-// comparison range were large enough, and the run keeps the interval of two such bursts, to a step. Without the
-// interval, two outages would hide the third.
-func (t *timeline) isRoutine(run *Run, earlier []burst) bool {
-	alike := slices.DeleteFunc(slices.Clone(earlier), func(b burst) bool { return b.most < run.Errors })
-	if len(alike) < 2 || alike[1].to > t.count {
+// isRoutine reports whether a run, whose errors rose for some steps, repeats earlier bursts as an hourly job does: two
+// that ended in the comparison range were large and long enough, and the run keeps the interval of most such bursts,
+// to a step. One interval may agree by chance, which must not hide an outage that goes on.
+func (t *timeline) isRoutine(run *Run, steps int, earlier []burst) bool {
+	alike := slices.DeleteFunc(slices.Clone(earlier), func(b burst) bool {
+		return b.most < run.Errors || b.to-b.from+1 < steps
+	})
+	if len(alike) < 2 || alike[1].to > t.count || len(alike) == 2 && run.To == t.begun {
 		return false
 	}
-	for i, last := range slices.Backward(alike) {
-		due := 2*last.from - run.From
-		if slices.ContainsFunc(alike[:i], func(b burst) bool { return due-1 <= b.from && b.from <= due+1 }) {
-			return true
+	// The last burst may have been an outage between two runs of the job.
+	return slices.ContainsFunc(alike[len(alike)-2:], func(last burst) bool {
+		kept := 0
+		for i := 1; i < len(alike); i++ {
+			if miss := alike[i].from - alike[i-1].from - (run.From - last.from); -1 <= miss && miss <= 1 {
+				kept++
+			}
 		}
-	}
-	return false
+		return 2*kept >= len(alike)
+	})
 }
 
 // lastSlowdown finds the latest slowdown: three or more steps in a row whose p95 is more than twice the median of the

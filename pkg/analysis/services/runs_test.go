@@ -1,6 +1,7 @@
 package services
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -178,6 +179,36 @@ func TestOutageAfterEarlierOutagesIsARun(t *testing.T) {
 		})
 		assert.Equal(t, "failing since 11:45", troubleOf(service), "minute %d", minute)
 	}
+}
+
+func TestOutageRightAfterAJobIsARun(t *testing.T) {
+	now := noon.Add(28 * time.Minute)
+	service := sampled(6*time.Hour, now, func(from, to time.Time) point {
+		job := when(from.Equal(from.Truncate(time.Hour)), 300, 0)
+		return counts(overlap(from, to, from, to)/20+job, overlap(from, to, noon.Add(3*time.Minute), now)/20+job)
+	})
+	assert.Equal(t, "failing since 12:00", troubleOf(service))
+}
+
+func TestOutageOfAFlakyServiceIsARun(t *testing.T) {
+	missed := 0
+	for seed := range 600 {
+		rnd := rand.New(rand.NewPCG(uint64(seed), 0))
+		slots := rnd.Perm(21)[:2+seed%5]
+		jitter := rnd.Perm(20)
+		service := sampled(6*time.Hour, noon, func(from, to time.Time) point {
+			errors := overlap(from, to, noon.Add(-12*time.Minute), noon)
+			for i, slot := range slots {
+				start := noon.Add(-time.Duration(60+30*slot+jitter[i]) * time.Minute)
+				errors += overlap(from, to, start, start.Add(10*time.Minute))
+			}
+			return counts(overlap(from, to, from, to)/20, errors/20)
+		})
+		if !strings.HasPrefix(troubleOf(service), "failing since") {
+			missed++
+		}
+	}
+	assert.LessOrEqual(t, missed, 3, "only outages at equal intervals pass for a job")
 }
 
 func TestLongRangeHidesNoSilence(t *testing.T) {
