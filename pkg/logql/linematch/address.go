@@ -2,10 +2,14 @@ package linematch
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"golang.org/x/net/idna"
+	"golang.org/x/net/publicsuffix"
 
 	"logstore/internal/cpupool"
 	"logstore/internal/escapes"
@@ -18,7 +22,12 @@ const neighbourBytes = 64
 type addressMatcher struct {
 	*searcher
 	hasDomain bool
+	isInURL   bool
 }
+
+// endsInCode matches the codes whose last character is no part of an address that follows: those of a terminal, however
+// they were printed, and the equals sign of a mail's body.
+var endsInCode = regexp.MustCompile(`(?:(?:\x1b|\^\[|\\(?:e|033|(?:x|u00)1[bB]))\[[\d;?]*[A-Za-z]|=3D)$`)
 
 // ContainsAddress returns the filter for lines with a mail or IPv4 address, in any case. The addresses in whole do not
 // match inside longer ones, and those in anywhere do.
@@ -29,7 +38,7 @@ func ContainsAddress(whole, anywhere []string) *Filter {
 		scan := NewScan(lits)
 		plan := matchPlan{matcher: scanMatcher{scan}, lits: lits}
 		if i < len(whole) {
-			plan.matcher = addressMatcher{scan.items[0], strings.ContainsAny(address, "@%")}
+			plan.matcher = addressMatcher{scan.items[0], strings.ContainsAny(address, "@%"), strings.Contains(address, "%40")}
 		}
 		plans = append(plans, plan)
 	}
@@ -43,18 +52,39 @@ func (m addressMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 	start, end := m.find(line, 0)
 	for ; start >= 0 && cpu.Work(2*neighbourBytes); start, end = m.find(line, start+1) {
 		after, _ := dec.Decode(line[end:min(len(line), end+neighbourBytes)])
-		if m.hasDomain {
-			after = bytes.TrimPrefix(after, []byte("."))
-		}
-		if next, _ := utf8.DecodeRune(after); lengthens(next) {
+		next, _ := utf8.DecodeRune(after)
+		isZone := !m.hasDomain && bytes.HasPrefix(line[end:], []byte("%")) // as in 10.0.0.1%30:80
+		if lengthens(next) && !isZone || m.hasDomain && continuesDomain(after) {
 			continue
 		}
-		before, _ := dec.Decode(line[max(0, start-neighbourBytes):start])
-		if previous, _ := utf8.DecodeLastRune(before); !lengthens(previous) {
+		sent := line[max(0, start-neighbourBytes):start]
+		before, _ := dec.Decode(sent)
+		if m.isInURL { // A URL has the address as a value of its own, so mary.ann%40 is not ann's.
+			before = bytes.TrimRight(before, "._-")
+		}
+		if previous, _ := utf8.DecodeLastRune(before); !lengthens(previous) || endsInCode.Match(sent) {
 			return true
 		}
 	}
 	return false
+}
+
+// privateDomains end the domains of networks and of examples, but are in no public list.
+var privateDomains = []string{"local", "internal", "lan", "corp", "localdomain", "example", "test", "invalid"}
+
+// continuesDomain reports whether a text begins with more of a domain, as ".uk" does. ".csv" does not: files and keys
+// are named after addresses, and an erasure must take their lines.
+func continuesDomain(text []byte) bool {
+	if next, _ := utf8.DecodeRune(text[min(1, len(text)):]); !lengthens(next) || text[0] != '.' {
+		return false
+	}
+	if end := bytes.IndexFunc(text, func(c rune) bool { return c != '.' && c != '-' && !lengthens(c) }); end >= 0 {
+		text = text[:end]
+	}
+	_, label, _ := bytes.CutLast(bytes.TrimRight(text, ".-"), []byte("."))
+	last, _ := idna.ToASCII(strings.ToLower(string(label))) // A label without that form is in no list.
+	_, isPublic := publicsuffix.PublicSuffix("a.com." + last)
+	return isPublic && last != "zip" || slices.Contains(privateDomains, last)
 }
 
 // lengthens reports whether a character is a digit or a letter of an address. Scripts that put no spaces between words

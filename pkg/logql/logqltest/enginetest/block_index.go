@@ -47,6 +47,7 @@ func describe(p *lc, opts skipindex.Options) (*describedChunk, error) {
 		if err := b.Decode(); err != nil {
 			return nil, err
 		}
+		opts.Marks = i%2 == 0 // Both kinds of outlines must give the same answers.
 		d.blocks = append(d.blocks, logql.Describe(b, opts))
 	}
 	// The fields of a chunk in the bucket are encoded together. Those of blocks in memory are not.

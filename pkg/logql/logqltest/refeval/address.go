@@ -17,6 +17,12 @@ var (
 	beginsWithLetter = regexp.MustCompile(`^[\d\p{Latin}]`)
 )
 
+// furtherLabels matches what may be more of a domain, and endsInDomain the top-level domains that random lines have.
+var (
+	furtherLabels = regexp.MustCompile(`^(\.[\p{Latin}\d][\p{Latin}\d-]*)+`)
+	endsInDomain  = regexp.MustCompile(`(?i)\.(uk|org|com|local)$`)
+)
+
 // hasWholeAddress reports whether a text has an address that no letter, digit or further part of a domain lengthens.
 func hasWholeAddress(text, address string) bool {
 	spellings := []string{address, strings.Replace(address, "@", "%40", 1), url.QueryEscape(address)}
@@ -28,9 +34,15 @@ func hasWholeAddress(text, address string) bool {
 			}
 			after := asShown(text[end:])
 			if strings.Contains(address, "@") {
-				after = strings.TrimPrefix(after, ".")
+				if more := furtherLabels.FindString(after); more != "" && endsInDomain.MatchString(more) {
+					continue
+				}
 			}
-			if !endsInLetter.MatchString(asShown(text[:at])) && !beginsWithLetter.MatchString(after) {
+			before := asShown(text[:at])
+			if spelling != address {
+				before = strings.TrimRight(before, "._-")
+			}
+			if !endsInLetter.MatchString(before) && !beginsWithLetter.MatchString(after) {
 				return true
 			}
 		}
@@ -63,5 +75,5 @@ func (r Random) addressWord() string {
 func (r Random) addressText() string {
 	return r.of("", "", "1", "jo", "user_", "ö", "%20", "%C3%B6", "<", "\n", "\x1b[1m", "用户") +
 		r.of("10.0.0.1", "ann@example.org", "ANN@example.org", "ann%40example.org") +
-		r.of("", "", "7", ".443", ".uk", ".", "%20", ">", "\n", "\x1b[0m")
+		r.of("", "", "7", ".443", ".uk", ".csv", ".corp.local", ".", "%20", ">", "\n", "\x1b[0m")
 }
