@@ -7,6 +7,7 @@ import (
 
 	"logstore/internal/escapes"
 	"logstore/internal/jsonscan"
+	"logstore/pkg/format/logline"
 )
 
 // An expression finds in an escaped or coloured text what it would find in the bare text. Unlike a detector it may stop
@@ -33,7 +34,7 @@ type decodedSecret struct {
 
 // pastSecret matches the decoded text that \S+ runs into after a secret: colours, the line break at the end of a
 // wrapped line, and the end of a string of JSON.
-var pastSecret = regexp.MustCompile(`^\s*(?:$|"[,}\]])`)
+var pastSecret = regexp.MustCompile(`^\s*(?:$|"(?:[}\]]+(?:$|[\s"])|[}\]]*,(?:$|[\s"{\[])))`)
 
 // withDecoded adds the secrets of the decoded forms of a text to the result of find for that text. Each round of
 // decoding uses one of the layers.
@@ -75,7 +76,8 @@ func (x *expression) findDecoded(text []byte, layers []escapes.Layer) (found []d
 		}
 	}
 	for from, to, isQuoted := 0, 0, false; from < len(text); from, isQuoted = to+1, !isQuoted {
-		if to = stringEnd(text, from); l.FillOneKind(text[from:to]) {
+		to = stringEnd(text, from)
+		if (!x.isAnchored || beginsWrappedLine(text, from)) && l.FillOneKind(text[from:to]) {
 			found = x.findInLayer(found, from, isQuoted, layers)
 		}
 	}
@@ -87,6 +89,17 @@ func (x *expression) findDecoded(text []byte, layers []escapes.Layer) (found []d
 		}
 	}
 	return found
+}
+
+// lastKey matches the name before the quote of a value, in JSON or logfmt.
+var lastKey = regexp.MustCompile(`(\w+)(?:"\s*:\s*|=)"$`)
+
+// beginsWrappedLine reports whether the string at a position is a line of its own, at whose ends ^ and $ match. In any
+// other string, an expression for the first word of a line would mask the string's first word.
+func beginsWrappedLine(text []byte, at int) bool {
+	const maxKey = 32
+	m := lastKey.FindSubmatch(text[max(0, at-maxKey):at])
+	return m != nil && logline.WrappingOf(m[1]) != logline.NeverWraps && logline.WrappedLines(string(text)) != nil
 }
 
 // findInLayer searches the first layer like a line of its own, and appends its secrets in order, plus an offset.

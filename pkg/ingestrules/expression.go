@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	resyntax "regexp/syntax"
+	"slices"
 
 	"logstore/pkg/logql/pipeline"
 )
@@ -13,6 +15,18 @@ import (
 type expression struct {
 	re    *regexp.Regexp
 	guard *pipeline.Pipeline
+	// isAnchored is set if the expression matches only at the beginning or the end of a line.
+	isAnchored bool
+}
+
+func needsAnchor(re *resyntax.Regexp) bool {
+	switch re.Op {
+	case resyntax.OpConcat, resyntax.OpCapture:
+		return slices.ContainsFunc(re.Sub, needsAnchor)
+	case resyntax.OpAlternate:
+		return !slices.ContainsFunc(re.Sub, func(sub *resyntax.Regexp) bool { return !needsAnchor(sub) })
+	}
+	return resyntax.OpBeginLine <= re.Op && re.Op <= resyntax.OpEndText
 }
 
 func compileExpression(text string) (*expression, error) {
@@ -24,7 +38,8 @@ func compileExpression(text string) (*expression, error) {
 		return nil, fmt.Errorf("%w: use RE2 syntax, in single quotes", err)
 	}
 	guard, err := newGuard(text)
-	return &expression{re: re, guard: guard}, err
+	parsed, _ := resyntax.Parse(text, resyntax.Perl) // It has compiled.
+	return &expression{re: re, guard: guard, isAnchored: needsAnchor(parsed)}, err
 }
 
 // maxRestarts bounds the matches that find shortens in one text, since it searches the rest of the text again after

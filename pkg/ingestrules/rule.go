@@ -152,7 +152,7 @@ func (r *rule) compileMatch() error {
 		switch stage := stage.(type) {
 		case *syntax.LineFilter:
 		case *syntax.Search:
-			stage.InRule, stage.Strict = true, r.Action != Mask
+			stage.InRule, stage.Strict, stage.Labels = true, r.Action != Mask, r.Action == Label
 		case *syntax.LabelFilterStage:
 			filtersLabels = true
 		default:

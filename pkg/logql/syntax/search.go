@@ -50,6 +50,9 @@ type Search struct {
 	// InRule makes a term neither true nor false if a label or metadata hides a field that gives another answer. An
 	// entry that stays undecided matches, unless Strict is set. It is for ingest rules, and has no syntax.
 	InRule bool
+	// Labels lets the fields of a wrapper hide those of its line in a rule, too. It is for rules that set a label, for
+	// which doubt has a price either way: an error without its label may expire early.
+	Labels bool
 }
 
 // LabelSearch is a search in which the labels that stages have set come first. Words and other names are looked up in

@@ -1,0 +1,50 @@
+package ingestrules
+
+import (
+	"testing"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/assert"
+
+	"logstore/pkg/push/wire"
+)
+
+func maskedBy(t *testing.T, regex, line string) string {
+	t.Helper()
+	var s Stream
+	s.Bind(searching(t, Rule{Action: Mask, Regex: &regex}, "*"), "fake", labels.FromStrings("app", "a"), 1, pushedMetadata{})
+	defer s.Release()
+	entries := []wire.PushEntry{{Line: []byte(line)}}
+	s.Apply(entries, 0)
+	return string(entries[0].Line)
+}
+
+func TestAnchorsMatchOnlyAtTheEndsOfLines(t *testing.T) {
+	const request = ` - "GET /?q=green%20tea HTTP/1.1" 200 "Bearer AAA%2BuSe" `
+	assert.Equal(t, "[masked]"+request+"end", maskedBy(t, `^(\S+)`, "203.0.113.9"+request+"end"))
+	assert.Equal(t, "ann"+request+"[masked]", maskedBy(t, `(\S+)$`, "ann"+request+"end"))
+	assert.JSONEq(t, `{"url":"1.2%20x","log":"[masked] - GET\n"}`,
+		maskedBy(t, `^([\d.]+)`, `{"url":"1.2%20x","log":"203.0.113.9 - GET\n"}`))
+}
+
+func TestAQuoteInAPasswordEndsNoMask(t *testing.T) {
+	assert.JSONEq(t, `{"Message":"login password=[masked] failed"}`,
+		maskedBy(t, `password=([^\s"]+)`, `{"Message":"login password=ab\u0022,K:G]wP failed"}`))
+}
+
+func TestAWrappedErrorIsNotDroppedByAnInnerField(t *testing.T) {
+	for line, want := range map[string]bool{"ERROR backup failed status=1 ": false, "INFO backup done status=0 ": true} {
+		e := wire.PushEntry{Line: []byte(`{"log":"` + line + secret + `\n","stream":"stdout"}`)}
+		dropped, masked := outcome(t, "status<400", map[string]string{}, e)
+		assert.Equal(t, [2]bool{want, true}, [2]bool{dropped, masked}, line)
+	}
+}
+
+func TestAnInnerFieldCostsNoLabel(t *testing.T) {
+	var s Stream
+	rule := Rule{Action: Label, Labels: map[string]string{"retention": "long"}}
+	s.Bind(searching(t, rule, "host:pay-1 level>=error"), "fake", labels.FromStrings("app", "a"), 1, pushedMetadata{})
+	defer s.Release()
+	s.Apply([]wire.PushEntry{{Line: []byte(`{"host":"pay-1","message":"ERROR no answer host=db-1"}`)}}, 0)
+	assert.NotEmpty(t, s.labelled)
+}
