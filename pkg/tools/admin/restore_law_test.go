@@ -129,7 +129,18 @@ func TestRestoreOfOverlappingRequests(t *testing.T) {
 	require.Equal(t, "bob 2,bob 3,nobody 2,nobody 3", e.shownAfter(first))
 }
 
-func TestRequestStaysWithoutAllItsLines(t *testing.T) {
+func TestCancellationOutlastsTheLossOfAFewLines(t *testing.T) {
+	e := newErasures(t, "ann", "bob", "cid")
+	e.ask("ann|bob|cid")
+	first := e.snapshot()
+	e.remove("ann|bob|cid")
+	e.ask("ann")
+	e.process()
+	e.snapshot()
+	require.Contains(t, e.shownAfter(first), "bob 2,bob 3,cid 2,cid 3")
+}
+
+func TestRequestStaysWithoutMostOfItsLines(t *testing.T) {
 	e := newErasures(t, "ann")
 	e.ask("ann")
 	e.ask("eve")

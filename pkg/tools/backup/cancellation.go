@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
@@ -22,11 +23,9 @@ type cancellations struct {
 	staying map[string][]*deletes.Filter
 }
 
-// errMatch ends the reading of chunks at the first line that a request selects.
-var errMatch = errors.New("the request selects a line")
-
-// prove reports whether a later snapshot has every line that a request selects in the restored one, and at least one.
-// A line may be missing if another request goes on hiding it.
+// prove reports whether a later snapshot has most of the lines that a request selects in the restored one. A request
+// that was carried out leaves none, although a repeated push may bring a few back. One that was cancelled leaves all,
+// except those that retention or another request has taken. Lines that another request goes on hiding do not count.
 func (c *cancellations) prove(ctx context.Context, key, later string) (bool, error) {
 	own := c.staying[key]
 	before, err := c.chunksOf(ctx, c.restored, own)
@@ -34,8 +33,8 @@ func (c *cancellations) prove(ctx context.Context, key, later string) (bool, err
 	if err := errors.Join(err, errLater); err != nil {
 		return false, err
 	}
-	gone := before.Without(after)
-	gone.Deletions = gone.Overlapping(func(tenant string) (others []*deletes.Filter) {
+	visible := before
+	visible.Deletions = before.Overlapping(func(tenant string) (others []*deletes.Filter) {
 		for other, filters := range c.staying {
 			if other != key && strings.HasPrefix(other, tenant+":") {
 				others = append(others, filters...)
@@ -43,12 +42,19 @@ func (c *cancellations) prove(ctx context.Context, key, later string) (bool, err
 		}
 		return others
 	})
+	gone := before.Without(after)
+	gone.Deletions = visible.Deletions
 
-	if isMissing, err := c.selectsLine(ctx, own, gone, after); isMissing || err != nil {
+	missing, err := c.countLines(ctx, own, gone, after)
+	if err != nil {
 		return false, err
 	}
-	for _, chunks := range []fsck.ChunkSet{after, before} {
-		if hasLine, err := c.selectsLine(ctx, own, chunks, fsck.ChunkSet{}); !hasLine {
+	counted := []fsck.ChunkSet{visible}
+	if missing == 0 { // One line is enough then, also if another request hides it: both may have been cancelled.
+		counted = []fsck.ChunkSet{before, after}
+	}
+	for _, chunks := range counted {
+		if all, err := c.countLines(ctx, own, chunks, fsck.ChunkSet{}); err != nil || all <= 2*missing {
 			return false, err
 		}
 	}
@@ -69,19 +75,15 @@ func (c *cancellations) chunksOf(ctx context.Context, name string, filters []*de
 	return fsck.NewChunkSet(c.From.chunks, names), err
 }
 
-// selectsLine reports whether some filters select a line that the chunks have, and the excepted chunks lack.
-func (c *cancellations) selectsLine(
+// countLines counts the lines that some filters select, which the chunks have and the excepted chunks lack.
+func (c *cancellations) countLines(
 	ctx context.Context, filters []*deletes.Filter, chunks, excepted fsck.ChunkSet,
-) (bool, error) {
+) (int64, error) {
+	var count atomic.Int64
 	overlapping := chunks.Overlapping(func(string) []*deletes.Filter { return filters })
 	err := chunks.Subtract(ctx, excepted, overlapping, c.Parallel, func(_ schema.ChunkName, lines fsck.Lines) error {
-		if lines.Matching() > 0 {
-			return errMatch
-		}
+		count.Add(int64(lines.Matching()))
 		return nil
 	})
-	if errors.Is(err, errMatch) {
-		return true, nil
-	}
-	return false, err
+	return count.Load(), err
 }
