@@ -26,9 +26,6 @@ const (
 // retentionObject is the content of that object.
 type retentionObject struct {
 	Version int `json:"version"`
-	// Defaults and Tenants are the rules of the oldest policy in force. Earlier releases know only these fields.
-	Defaults retention.Rules            `json:"defaults"`
-	Tenants  map[string]retention.Rules `json:"tenants,omitempty"`
 	retention.Schedule
 	Forecast *Forecast      `json:"forecast,omitempty"`
 	Others   []OtherCluster `json:"other_clusters,omitempty"`
@@ -68,7 +65,8 @@ func (o *retentionObject) adoptEarlierForm(body []byte) error {
 		Defaults earlierRules            `json:"defaults"`
 		Tenants  map[string]earlierRules `json:"tenants"`
 	}
-	if err := json.Unmarshal(body, &earlier); err != nil {
+	var inForce retention.Policy
+	if err := cmp.Or(json.Unmarshal(body, &earlier), json.Unmarshal(body, &inForce)); err != nil {
 		return fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 	}
 
@@ -80,13 +78,12 @@ func (o *retentionObject) adoptEarlierForm(body []byte) error {
 		since = max(since, r.Since)
 		return *r.Next
 	}
-	current := retention.Policy{Defaults: latest(earlier.Defaults), Tenants: maps.Clone(o.Tenants)}
+	current := retention.Policy{Defaults: latest(earlier.Defaults), Tenants: maps.Clone(inForce.Tenants)}
 	for tenant, r := range earlier.Tenants {
 		current.Tenants[tenant] = latest(r)
 	}
 	o.Current = []retention.Policy{current}
 	if since > 0 {
-		inForce := retention.Policy{Defaults: o.Defaults, Tenants: o.Tenants}
 		o.Replaced = []retention.Replaced{{Policy: inForce, At: since}}
 	}
 	return nil
@@ -174,7 +171,7 @@ func (r *retentionState) saveSchedule(ctx context.Context, term *leader.Term) er
 	}
 
 	inForce := s.InForce()
-	s.Version, s.Defaults, s.Tenants = retentionVersion, inForce[0].Defaults, inForce[0].Tenants
+	s.Version = retentionVersion
 	r.status.update(func(status *Status) { status.Retention = s.status() })
 	body, err := json.Marshal(&s.retentionObject)
 	if err != nil {

@@ -26,7 +26,7 @@ type OfferedChunk struct {
 	Span
 	Size int `json:"size"`
 	// Rank decides between equal chunks: the lower one is stored. It is 0 on the first replica, which has built the
-	// skip indexes, and on members of earlier releases.
+	// skip indexes.
 	Rank uint32 `json:"rank,omitempty"`
 	// Forced is set if a flush was asked for, which the other replicas are likely to get, too.
 	Forced bool `json:"forced,omitempty"`

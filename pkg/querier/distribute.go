@@ -217,9 +217,6 @@ func (r *request) call(ctx context.Context, member string, sub *subquery) (*answ
 	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, sub.query), fanout.Delegate(ctx, r.ids, read)
 	sub.policy, sub.rule = labelpolicy.From(ctx), r.rule
 	answer, err := r.q.deps.Peers.Call(ctx, member, appendSubquery(nil, sub))
-	if err != nil && strings.Contains(err.Error(), otherVersionError) {
-		return nil, errRefused
-	}
 	if err != nil {
 		return nil, err
 	}

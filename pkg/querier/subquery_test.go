@@ -106,7 +106,6 @@ func TestFormatOfRefusals(t *testing.T) {
 		_, err = decodeAnswer(got)
 		require.ErrorIs(t, err, errRefused)
 	}
-	require.Equal(t, "cannot decode a subquery: unknown version", otherVersionError)
 }
 
 // A change of these bytes needs a new subqueryVersion.

@@ -11,8 +11,7 @@ import (
 
 // A member without the role Write holds no lines, so it needs neither tokens nor an entry in the replicated state. It
 // is only a gossip node whose metadata name its roles and addresses. It is a member exactly as long as gossip finds the
-// node alive. So its start and its death move no stream and leave no tombstone, and no read misses it. Members of
-// earlier releases do not see it at all.
+// node alive. So its start and its death move no stream and leave no tombstone, and no read misses it.
 
 // errNoWriter is why a member without tokens is not ready.
 var errNoWriter = errors.New("no member with the target write or all has been found yet (memberlist.join_members)")

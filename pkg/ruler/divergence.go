@@ -2,7 +2,6 @@ package ruler
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -16,7 +15,6 @@ import (
 
 	"logstore/internal/backoff"
 	"logstore/pkg/cluster"
-	"logstore/pkg/cluster/rpc"
 )
 
 // fingerprintSource returns the fingerprints of this member and of the others.
@@ -121,9 +119,7 @@ func (s *divergence) read(ctx context.Context, of fingerprintSource) (found []di
 	}
 	for _, other := range of.others(ctx) {
 		if other.Err != nil {
-			if !errors.Is(other.Err, rpc.ErrUnknown) {
-				s.log.Debug("cannot compare rules with peer", "member", other.Member.ID, "err", other.Err)
-			}
+			s.log.Debug("cannot compare rules with peer", "member", other.Member.ID, "err", other.Err)
 			continue
 		}
 		tenants := maps.Clone(own)

@@ -26,7 +26,7 @@ const (
 	maxLoadWarningBytes = 500
 )
 
-// callLoadWarnings returns the load warnings of a member for the context's tenant. Earlier releases do not know it.
+// callLoadWarnings returns the load warnings of a member for the context's tenant.
 var callLoadWarnings = cluster.Call[cluster.None, []string]{
 	Name:     "ruler.load_warnings",
 	Question: cluster.Nothing,

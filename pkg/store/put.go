@@ -45,7 +45,7 @@ func (s *Store) PutObject(ctx context.Context, ref model.ChunkRef, object []byte
 	if err := o.Bucket.Put(ctx, o.ChunkKey(c), object, objstore.Batched); err != nil {
 		return false, fmt.Errorf("cannot write chunk %s to %s: %w", c.Key(), o.Bucket.Name(), err)
 	}
-	if s.deps.Written != nil { // Also with replicas: members of earlier versions upload whatever the cache lacks.
+	if s.deps.Written != nil && !s.deps.Replicated {
 		s.deps.Written.Put(ctx, c.Key(), writtenMark)
 	}
 	if err := pointPut.Hit(); err != nil {

@@ -21,8 +21,6 @@ type Question struct {
 	DiscardsOf []string `json:"discards_of,omitempty"`
 	AllTenants bool     `json:"all_tenants,omitempty"`
 	Disks      bool     `json:"disks,omitempty"`
-	// Shortened is always sent. Without it, a member of release 0.16.0 leaves out the counts of shortened records.
-	Shortened bool `json:"shortened,omitempty"`
 }
 
 // Wants reports whether the question is about a tenant.
@@ -65,7 +63,6 @@ type Discard struct {
 func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) []discards.Count {
 	report.DiscardsSince = time.Now().Add(-discards.Window)
 	var counts []discards.Count
-	q.Shortened = true
 	for _, a := range r.Ask(ctx, q) {
 		if a.Err != nil {
 			report.Unreachable = append(report.Unreachable, a.Member)

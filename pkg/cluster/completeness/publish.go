@@ -163,7 +163,6 @@ func (l *Ledger) nextRecord(v *view) []*exposure {
 		Number:      number + 1,
 		spread:      l.spread,
 		Unrecorded:  l.cfg.AcceptUnrecorded,
-		Proves:      true,
 		Left:        l.left,
 		Ends:        l.ends,
 		WAL:         &mark,

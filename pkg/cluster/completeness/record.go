@@ -35,8 +35,6 @@ type record struct {
 	spread
 	// Unrecorded is set if the member acknowledges writes whose placements are not in its record.
 	Unrecorded bool `json:"unrecorded,omitempty"`
-	// Proves is always written. Without it, release 0.16.0 would admit the process without a proof of the secret.
-	Proves bool `json:"proves,omitempty"`
 	// Left is set if the process has ended with all its lines in the bucket, or transferred to other members.
 	Left bool `json:"left,omitempty"`
 	// Ends counts the placements of the member that have ended, and its other statements that lines are stored.

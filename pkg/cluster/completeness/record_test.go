@@ -62,14 +62,13 @@ func TestRecordWithAnUnfinishedStop(t *testing.T) {
 	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
 }
 
-// TestRecordOfAMemberThatProves reads and writes the field that release 0.15.0 does not have.
+// TestRecordOfAMemberThatProves reads a field that only the releases 0.16.0 and 0.17.0 write.
 func TestRecordOfAMemberThatProves(t *testing.T) {
 	golden, err := os.ReadFile("testdata/record-1-proves.json")
 	require.NoError(t, err)
 	r, err := parseRecord(goldenKey, golden)
 	require.NoError(t, err)
-	require.True(t, r.Proves)
-	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
+	require.Equal(t, strings.Replace(strings.TrimSpace(string(golden)), `,"proves":true`, "", 1), string(encode(r)))
 }
 
 // TestRecordWithABoundedGap reads and writes the fields that release 0.12.0 does not have.

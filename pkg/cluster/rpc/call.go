@@ -97,7 +97,7 @@ func (p *Pool) identity() []string {
 	// Older versions read only the first secret, and members without the new secret accept only the old one.
 	for _, secret := range []string{p.cfg.OldSecret, p.cfg.Secret} {
 		if secret != "" {
-			pairs = append(pairs, headerSecret, secret, headerProves, "1")
+			pairs = append(pairs, headerSecret, secret)
 		}
 	}
 	return pairs

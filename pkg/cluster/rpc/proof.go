@@ -20,10 +20,7 @@ const (
 	// proveName is the only call that needs no secret.
 	proveName       = "prove"
 	headerChallenge = "logstore-challenge"
-	// headerProves goes with the secret. Without it, a member of release 0.16.0 would admit unproved processes on the
-	// caller's host.
-	headerProves = "logstore-proves"
-	maxProof     = 256
+	maxProof        = 256
 )
 
 var errUnproved = errors.New("the peer has not proved the secret of the cluster (logstore.auth.cluster_secret)")
@@ -42,7 +39,7 @@ func (p *Pool) dialProved(ctx context.Context, addr string) (net.Conn, error) {
 	switch {
 	case err == nil && p.cfg.keys().Verify(string(proof), proveName, addr, challenge):
 		return p.dial(ctx, addr)
-	case err == nil || errors.Is(err, ErrUnknown):
+	case err == nil:
 		err = errUnproved
 	case !errors.Is(err, ErrCluster):
 		return nil, err

@@ -96,7 +96,7 @@ func (t *Tracker) Track(s *rpc.Server, memory Memory, index Index, copies Copies
 // them as flushed or uploaded, so its tracker vouches for nothing any more. Only a member that stops does this.
 func (t *Tracker) HandOver() { t.handedOver.Store(true) }
 
-// announceTimeout bounds AnnounceHandOver. A member of an earlier release answers only when it has flushed.
+// announceTimeout bounds AnnounceHandOver.
 const announceTimeout = time.Second
 
 // AnnounceHandOver asks the peers to flush if this member has handed anything over, since the receiver may be its only

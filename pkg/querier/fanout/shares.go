@@ -129,7 +129,7 @@ func (m *Members) remoteSizes(
 		for _, sel := range selections {
 			found, err := src.StreamSizes(ctx, sel)
 			if err != nil {
-				return err // The member gets no share. One of an earlier release could not run it.
+				return err // The member gets no share.
 			}
 			held = joinSizes(held, found)
 		}

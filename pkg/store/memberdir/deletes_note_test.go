@@ -50,18 +50,3 @@ func TestRunThatDoesNotKeepTheNoteRemovesIt(t *testing.T) {
 	n.Raise(written.Add(time.Hour))
 	require.Zero(t, dir.OpenDeletesNote(ofMember).upTo)
 }
-
-// Release 0.16.0 drops a note that is older than the lock.
-func TestNoteOutlastsARollback(t *testing.T) {
-	dir := Dir{WAL: t.TempDir()}
-	n := dir.OpenDeletesNote(ofMember)
-	n.Raise(written)
-	require.NoError(t, os.Chtimes(n.path, written, written))
-	dir.Sign("places")
-
-	note, err := os.Stat(n.path)
-	require.NoError(t, err)
-	lock, err := os.Stat(dir.lockPath())
-	require.NoError(t, err)
-	require.False(t, note.ModTime().Before(lock.ModTime()))
-}

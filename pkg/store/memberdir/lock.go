@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-	"time"
 
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 )
@@ -34,8 +33,6 @@ func (d Dir) Sign(indexPlaces string) {
 		return
 	}
 	_ = os.WriteFile(d.lockPath(), []byte(indexPlaces), 0o600)
-	// After a rollback, release 0.16.0 would drop a note that is older than the lock. There may be no note.
-	_ = os.Chtimes(filepath.Join(d.WAL, deletesNote), time.Time{}, time.Now())
 }
 
 // tryLock returns the status as far as the lock tells it. It creates no file.
