@@ -4,16 +4,19 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 
 	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/warn"
 )
 
 // tableAnswer is the answer of searchTable without its lines.
 type tableAnswer struct {
 	search.Translation
 	search.Result
+	Doubtful bool     `json:"doubtful,omitzero"`
 	Warnings []string `json:"warnings,omitempty"`
 }
 
@@ -59,6 +62,7 @@ func (a *API) searchTable(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	out.Warnings = warnings.List()
+	out.Doubtful = slices.ContainsFunc(out.Warnings, warn.DoubtsUnit)
 	if q != nil && r.Form.Get("lookups") != "false" {
 		r, _ = withWarnings(r) // The warnings of the lookups are not about the result.
 		q.Advise(r.Context(), a.deps.Querier, req.Interval, &out.Advice)

@@ -17,6 +17,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier/fanout"
 )
 
@@ -55,7 +56,7 @@ func (q *Querier) LabelOrMetadataValues(ctx context.Context, name string, r Labe
 	case err != nil && (ctx.Err() != nil || errors.Is(err, ErrStopped)):
 		return nil, err
 	case err != nil:
-		Warn(ctx, completeness.LinesMissing, "structured metadata was not searched for values: %s", err)
+		Warn(ctx, warn.LinesMissing, "structured metadata was not searched for values: %s", err)
 	case len(ofMetadata) > 0:
 		return ofMetadata, nil
 	}
@@ -167,7 +168,7 @@ func (q *Querier) timeWithSkipIndexes(ctx context.Context, ids []string, r Label
 	})
 	if rest != r.Interval {
 		// The list has all that Loki would give, so its clients must not fail on a bucket that Loki has written.
-		Warn(ctx, completeness.Remark, "structured metadata before %s was not searched for values: "+
+		Warn(ctx, warn.Remark, "structured metadata before %s was not searched for values: "+
 			"on those days the name is a stream label, and the chunks have no skip indexes",
 			time.Unix(0, rest.Start).UTC().Format(time.RFC3339))
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/membudget"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 )
 
 const (
@@ -41,9 +41,9 @@ func (q *Querier) metadataValues(ctx context.Context, ids []string, name string,
 		err := s.run(ctx, r.Interval)
 		switch limit := exceededCostLimit(err); {
 		case errors.Is(err, errManyValues):
-			Warn(ctx, completeness.Remark, partialValues, err)
+			Warn(ctx, warn.Remark, partialValues, err)
 		case limit != "":
-			Warn(ctx, completeness.Remark, partialValues, "the search in structured metadata has reached "+limit)
+			Warn(ctx, warn.Remark, partialValues, "the search in structured metadata has reached "+limit)
 		case err != nil:
 			return err
 		}

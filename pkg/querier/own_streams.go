@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/warn"
 )
 
 // A search such as service:web also finds a field of that name in the lines of other services. Skip indexes rule out
@@ -53,7 +53,7 @@ func (r *request) evaluateOwnStreams(req engine.Request, refusal error) (engine.
 		return engine.Result{Stats: res.Stats}, refusal
 	}
 	if err == nil {
-		res.Warnings = append(res.Warnings, completeness.LinesMissing.Text("only the service's own streams were "+
+		res.Warnings = append(res.Warnings, warn.LinesMissing.Text("only the service's own streams were "+
 			"searched, because looking for its name in the fields of other services exceeds %s",
 			exceededCostLimit(refusal)))
 	}

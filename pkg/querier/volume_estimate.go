@@ -8,10 +8,10 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 )
 
 // StreamSize has the bytes of a stream's lines and structured metadata.
@@ -47,7 +47,7 @@ func (q *Querier) estimateStreams(ctx context.Context, interval model.Interval) 
 		return nil, err
 	}
 	if unknown := q.addPeerSizes(ctx, interval, e.unsized, e.sizes); unknown > 0 {
-		Warn(ctx, completeness.LinesMissing, "the volumes exclude chunks that have no skip index (%d)", unknown)
+		Warn(ctx, warn.LinesMissing, "the volumes exclude chunks that have no skip index (%d)", unknown)
 	}
 	return e.sizes, nil
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/model/warn"
 )
 
 // Warnings gathers what is to be said with an answer that has no place for it: labels, series, sizes and fields. It is
@@ -24,7 +25,7 @@ func WithWarnings(ctx context.Context) (context.Context, *Warnings) {
 }
 
 // Warn adds a new warning to those of the context, if it gathers them.
-func Warn(ctx context.Context, kind completeness.Kind, format string, args ...any) {
+func Warn(ctx context.Context, kind warn.Kind, format string, args ...any) {
 	PassOn(ctx, []string{kind.Text(format, args...)})
 }
 

@@ -7,11 +7,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -57,13 +57,13 @@ func (f Finder) catalogue(ctx context.Context, p engine.Query, opts Options) (fi
 	}
 	res, err := f.Querier.Query(ctx, engine.CatalogueRequest{Query: p})
 	if err != nil {
-		querier.Warn(ctx, completeness.Remark, noCatalogue)
+		querier.Warn(ctx, warn.Remark, noCatalogue)
 		return nil, nil
 	}
 	querier.PassOn(ctx, res.Warnings)
 	found, _ := res.Value.(engine.Catalogue)
 	if found.Partial {
-		querier.Warn(ctx, completeness.Remark, PartialCatalogue)
+		querier.Warn(ctx, warn.Remark, PartialCatalogue)
 	}
 	for _, c := range found.Fields {
 		if c.Kind == skipindex.Array {

@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -29,7 +29,7 @@ func (f Finder) widen(ctx context.Context, p engine.Query, set *fieldSet, add wi
 	source := &sample.Source{Querier: f.Querier}
 	within := model.Interval{Start: p.Start, End: p.End}
 	if add(set, querier.WithInternalQueries(ctx, p.Text), source, p.Expr.(*syntax.LogQuery), within) != nil {
-		querier.Warn(ctx, completeness.Remark, noSample)
+		querier.Warn(ctx, warn.Remark, noSample)
 	}
 	querier.PassOn(ctx, source.Warnings())
 

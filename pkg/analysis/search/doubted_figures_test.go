@@ -2,12 +2,14 @@ package search
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -52,7 +54,7 @@ func TestFiguresInADoubtedUnit(t *testing.T) {
 		table := s.table(text)
 		ctx, warnings := querier.WithWarnings(s.ctx)
 		s.parse(text).CheckUnits(ctx, s.querier, s.interval, &table)
-		assert.Equal(t, want, table.Doubtful, text)
+		assert.Equal(t, want, slices.ContainsFunc(warnings.List(), warn.DoubtsUnit), text)
 		if assert.Equal(t, want, len(warnings.List()) == 1, text) && want {
 			assert.Contains(t, warnings.List()[0], "looks wrong", text)
 		}

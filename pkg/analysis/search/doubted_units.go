@@ -5,24 +5,23 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
 // This file decides whether a figure depends on a unit of durations that looks wrong. Unlike the notes, this check
 // cannot be turned off, because scripts and rules rely on the figure.
 
-// CheckUnits marks the result of Run as doubtful, and warns, if its figures depend on a unit that looks wrong.
+// CheckUnits warns if the figures of a result of Run depend on a unit that looks wrong.
 func (q *Query) CheckUnits(ctx context.Context, store Querier, interval model.Interval, result *Result) {
 	if pipes := q.Pipes(); !pipes.IsTable() {
 		return
 	}
 	if note := q.doubtOfUnits(ctx, store, interval, result.converted); note != "" {
-		result.Doubtful = true
-		querier.Warn(ctx, completeness.Remark, "%s", note)
+		querier.Warn(ctx, warn.DoubtedUnit, "%s", note)
 	}
 }
 

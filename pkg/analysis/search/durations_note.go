@@ -8,9 +8,11 @@ import (
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/warn"
 )
 
-// doubt is a reason for a note on the durations of a service. The doubts about units come first.
+// doubt is a reason for a note on the durations of a service. The doubts about units come first. A note
+// that becomes a warning must begin with one of the first three, by which warn.DoubtsUnit recognizes it.
 type doubt int
 
 const (
@@ -30,9 +32,9 @@ const (
 
 // doubtTexts has a sentence for each doubt, with a place for its services.
 var doubtTexts = [doubts]string{
-	twoUnits:      "The figures are probably wrong, because one field is read in two units in %s.",
-	invalidUnit:   "An invalid duration unit is ignored in %s.",
-	unitUnlikely:  "The guessed unit of durations looks wrong in %s.",
+	twoUnits:      warn.TwoUnits + "%s.",
+	invalidUnit:   warn.InvalidUnit + "%s.",
+	unitUnlikely:  warn.UnlikelyUnit + "%s.",
 	unitUnknown:   "Durations of an unknown unit are skipped in %s.",
 	unitGuessed:   "The unit of durations is guessed in %s.",
 	invalidField:  "An invalid name for the duration field is ignored in %s.",

@@ -9,11 +9,11 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/internal/english"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -48,8 +48,6 @@ type Result struct {
 	Lines engine.Streams `json:"-"`
 	// Cut is set if the search has more rows or lines than the request or the store allows.
 	Cut bool `json:"cut"`
-	// Doubtful is set by CheckUnits, together with a warning.
-	Doubtful bool `json:"doubtful,omitzero"`
 	// converted is run.converted.
 	converted bool
 }
@@ -81,7 +79,7 @@ func (q *Query) Run(ctx context.Context, runner Runner, req Request, advice *Adv
 		return Result{}, err
 	}
 	if out.Cut = all > most; out.Cut && most != req.Limit {
-		querier.Warn(ctx, completeness.Remark, "the table is cut after %s of %s: add | where, or | sort and | limit",
+		querier.Warn(ctx, warn.Remark, "the table is cut after %s of %s: add | where, or | sort and | limit",
 			english.Grouped(most), english.Plural(all, "row"))
 	}
 	out.converted = r.converted

@@ -11,10 +11,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/english"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -70,7 +70,7 @@ func (r *run) firstOf(first func(n int) (engine.Streams, error)) (Result, error)
 	// One more line shows whether the result is cut.
 	lines, err := first(min(cmp.Or(r.pipes.Limit, most+1), most+1))
 	if len(lines) > most && most != r.Limit {
-		querier.Warn(r.ctx, completeness.Remark, "the result is cut after %s (limit max_entries_limit_per_query): "+
+		querier.Warn(r.ctx, warn.Remark, "the result is cut after %s (limit max_entries_limit_per_query): "+
 			"shorten the time range, or raise that limit", english.Plural(most, "line"))
 	}
 	return Result{Lines: lines[:min(len(lines), most)], Cut: len(lines) > most}, err

@@ -14,9 +14,9 @@ import (
 	"logstore/internal/english"
 	"logstore/internal/keytable"
 	"logstore/internal/membudget"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -127,7 +127,7 @@ func (r *run) fill(g *groups, i int, f figure) error {
 		return err
 	}
 	if estimated {
-		querier.Warn(r.ctx, completeness.Remark, "the column %s is approximate (within about 1%%), because "+
+		querier.Warn(r.ctx, warn.Remark, "the column %s is approximate (within about 1%%), because "+
 			"its values do not fit in memory: shorten the time range for an exact result", searchexpr.Phrase(f.Name))
 	}
 	return r.set(g, i, values)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/push/discards"
 	"logstore/pkg/querier"
 	"logstore/pkg/store/inventory"
@@ -66,12 +66,12 @@ func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) [
 	for _, a := range r.Ask(ctx, q) {
 		if a.Err != nil {
 			report.Unreachable = append(report.Unreachable, a.Member)
-			querier.Warn(ctx, completeness.Remark, "member %s did not answer: its counts of refused lines are missing",
+			querier.Warn(ctx, warn.Remark, "member %s did not answer: its counts of refused lines are missing",
 				a.Member)
 			continue
 		}
 		if a.ListingFailed {
-			querier.Warn(ctx, completeness.Remark, "member %s cannot count the stored bytes: see its log for the cause",
+			querier.Warn(ctx, warn.Remark, "member %s cannot count the stored bytes: see its log for the cause",
 				a.Member)
 		}
 		if a.Storage != nil && (report.Storage == nil || a.Storage.CountedAt.After(report.Storage.CountedAt)) {

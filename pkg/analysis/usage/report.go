@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/push/discards"
 	"logstore/pkg/querier"
 	"logstore/pkg/store/inventory"
@@ -75,7 +76,7 @@ func (r *Reporter) Tenants(ctx context.Context, req Request) (*Report, error) {
 		})
 	}
 	if err != nil {
-		querier.Warn(ctx, completeness.Remark, "cannot list services and labels: %s", redact.Places(err.Error()))
+		querier.Warn(ctx, warn.Remark, "cannot list services and labels: %s", redact.Places(err.Error()))
 	}
 
 	report.Status, report.Warnings = report.status(), warnings.List()
@@ -89,7 +90,7 @@ func (r *Reporter) storedAndRefused(ctx context.Context, ids []string, operator 
 	report := &Report{Restricted: len(q.Tenants) == 0}
 	unrestricted := len(q.Tenants) == len(ids)
 	if !report.Restricted && !unrestricted {
-		querier.Warn(ctx, completeness.Remark, "for tenants restricted by a label policy, stored bytes are hidden, "+
+		querier.Warn(ctx, warn.Remark, "for tenants restricted by a label policy, stored bytes are hidden, "+
 			"and refused lines are counted only for the allowed streams")
 	}
 	if operator && unrestricted {

@@ -10,11 +10,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/redact"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 	"logstore/pkg/ruler/rules"
 )
@@ -70,7 +70,7 @@ func (c *call) alerts(ctx context.Context) error {
 // ruleRow returns the row of a rule that fires, or "". A rule that fails cannot fire, so it gives a warning.
 func (c *call) ruleRow(ctx context.Context, rule *rules.RuleStatus, owner string) string {
 	if rule.LastError != "" {
-		querier.Warn(ctx, completeness.Remark, "the rule %s is failing: %s", rule.Name, redact.Places(rule.LastError))
+		querier.Warn(ctx, warn.Remark, "the rule %s is failing: %s", rule.Name, redact.Places(rule.LastError))
 	}
 	isPending := func(a rules.AlertStatus) bool { return a.State != "firing" }
 	firing := slices.DeleteFunc(slices.Clone(*rule.Alerts), isPending)

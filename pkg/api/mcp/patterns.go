@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"logstore/pkg/analysis/patterns"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/sample"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -51,7 +51,7 @@ func (c *call) patterns(ctx context.Context) error {
 		}
 		variants, err := c.variantsOf(ctx, own, p, step)
 		if sample.ExceedsLimit(err) {
-			querier.Warn(ctx, completeness.Remark, "some patterns have no example: %s", err)
+			querier.Warn(ctx, warn.Remark, "some patterns have no example: %s", err)
 			err = nil
 		}
 		return c.patternRow(p, variants) + c.out.logQLLine(own.String()), err

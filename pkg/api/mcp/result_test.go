@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -100,7 +100,7 @@ func (w warner) Query(ctx context.Context, p engine.Request) (engine.Result, err
 }
 
 func (w warner) LabelNames(ctx context.Context, r querier.LabelRequest) ([]string, error) {
-	querier.Warn(ctx, completeness.Remark, "member 2 did not answer")
+	querier.Warn(ctx, warn.Remark, "member 2 did not answer")
 	return w.Querier.LabelNames(ctx, r)
 }
 

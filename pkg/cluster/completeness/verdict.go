@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"logstore/pkg/logql"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/objstore/home"
 )
 
@@ -33,7 +34,7 @@ const (
 	WarnUndeleted = "the delete requests cannot be read: lines that are to be deleted may be among these; " +
 		"if the object stores work, run " + home.SettleCommand
 	// WarnLost begins a warning of the kind LinesMissing. The reason follows, such as a damaged object.
-	WarnLost = "lines may be missing: "
+	WarnLost = warn.Lost
 	// WarnLostMore follows the last WarnLost if not all objects are named.
 	WarnLostMore = WarnLost + "more objects of the store cannot be read than are named here"
 	// WarnTail is the reason why a strict tail ends. Other tails send a dropped entry.
@@ -80,7 +81,7 @@ func Of(f *logql.FetchStats) Verdict {
 	}
 	lost, more := f.Lost()
 	for _, what := range lost {
-		list = append(list, LinesMissing.Text("%s", what))
+		list = append(list, warn.LinesMissing.Text("%s", what))
 	}
 	if more > 0 {
 		list = append(list, WarnLostMore)

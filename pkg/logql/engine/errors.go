@@ -7,6 +7,7 @@ import (
 
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/warn"
 )
 
 // Errors of a query. All of them are the query's own fault; so are those of parsing and those that wrap ErrPipeline.
@@ -87,7 +88,7 @@ func SeriesError(limit int) error {
 
 // SeriesWarning is the warning of a result that has the first MaxSeries series alone.
 func SeriesWarning(limit int) string {
-	return fmt.Sprintf("maximum number of series (%d) reached for a single query; the result has the first %d of them", limit, limit)
+	return warn.Remark.Text("maximum number of series (%d) reached for a single query; the result has the first %d of them", limit, limit)
 }
 
 // ChunksError is the error for a query that would fetch found chunks of the bucket, and CardinalityError that for a

@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 )
 
 const (
@@ -51,6 +52,10 @@ func (s *Source) Query(ctx context.Context, req engine.Request) (res engine.Resu
 	s.warnings = append(s.warnings, res.Warnings...)
 	s.bytesRead += res.Stats.BytesProcessed
 	return res, err
+}
+
+func (s *Source) warn(kind warn.Kind, format string, args ...any) {
+	s.warnings = append(s.warnings, kind.Text(format, args...))
 }
 
 // Warnings returns the warnings so far, each once.

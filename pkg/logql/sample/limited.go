@@ -7,6 +7,7 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 )
 
 const (
@@ -16,7 +17,7 @@ const (
 	maxSurveys = 100
 
 	limitedWarning = "because of a query limit, only a sample of blocks was read, so counts are rough, and some " +
-		"lines, services or times may not appear: "
+		"lines, services or times may not appear: %s"
 )
 
 // ExceedsLimit reports whether a query has failed because of a limit on the bytes or the chunks that it reads.
@@ -69,7 +70,7 @@ func (p *Plan) drawLimited(ctx context.Context, part model.Interval, counts Coun
 		}
 	}
 	p.Sampled = true
-	p.source.warnings = append(p.source.warnings, limitedWarning+refusal.Error())
+	p.source.warn(warn.Remark, limitedWarning, refusal)
 	return batch, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 )
 
 const (
@@ -105,7 +106,7 @@ func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, lim
 		batch, err = p.redrawHidden(ctx, p.params(part, limit), counts, batch)
 	}
 	if full {
-		p.source.warnings = append(p.source.warnings, "many lines arrived during the request, and some are not counted")
+		p.source.warn(warn.Remark, "many lines arrived during the request, and some are not counted")
 	}
 	if thins {
 		weigh(batch, counts)

@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/analysis/search"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -100,6 +101,8 @@ func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text s
 	if pipes.HasRows() || pipes.Limit > 0 {
 		r.Limit = q.givenLimit()
 	}
+	doubtsUnit := false
+	cl = cl.OnWarning(func(warning string) { doubtsUnit = doubtsUnit || warn.DoubtsUnit(warning) })
 	result, err := cl.Table(ctx, &r, !q.quiet)
 	if err != nil {
 		return err
@@ -134,7 +137,7 @@ func (q *query) piped(ctx context.Context, io *cli.IO, cl *client.Client, text s
 	}
 	const doubt = "the figures depend on a unit of durations that looks wrong: state it with duration_unit"
 	switch err := q.check(found); {
-	case !result.Doubtful:
+	case !doubtsUnit:
 		return err
 	case q.failIfEmpty: // The exit code 3 would say that the result is known to be empty.
 		return errors.New(doubt)
