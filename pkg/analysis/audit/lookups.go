@@ -38,16 +38,12 @@ func (a *auditor) labelValues(matchers []*labels.Matcher, name string) (values [
 	return values
 }
 
-// lookUp completes a request with a query over the time range, and runs it.
-func (a *auditor) lookUp(query *syntax.LogQuery, req engine.Request) engine.Value {
-	if a.err != nil {
-		return nil
+// lookUp is search.LookUp over the time range.
+func (a *auditor) lookUp(query *syntax.LogQuery, req engine.Request) (value engine.Value) {
+	if a.err == nil {
+		value, a.err = search.LookUp(a.ctx, a.store, a.interval, query, req)
 	}
-	req = req.With(engine.Query{Text: query.String(), Expr: query, Start: a.interval.Start, End: a.interval.End})
-	res, err := a.store.Query(a.ctx, req)
-	a.err = err
-	querier.PassOn(a.ctx, res.Warnings)
-	return res.Value
+	return value
 }
 
 // newest returns the newest lines of a query.

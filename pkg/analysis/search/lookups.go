@@ -61,17 +61,22 @@ func (l *lookups) newest(query *syntax.LogQuery, limit int) engine.Streams {
 	return streams
 }
 
-// run completes a request with a query over the time range, and runs it.
-func (l *lookups) run(query *syntax.LogQuery, req engine.Request) engine.Value {
-	if l.err != nil {
-		return nil
+// run is LookUp over the time range.
+func (l *lookups) run(query *syntax.LogQuery, req engine.Request) (value engine.Value) {
+	if l.err == nil {
+		value, l.err = LookUp(l.ctx, l.querier, l.interval, query, req)
 	}
-	req = req.With(engine.Query{Text: query.String(), Expr: query, Start: l.interval.Start, End: l.interval.End})
+	return value
+}
 
-	res, err := l.querier.Query(l.ctx, req)
-	l.err = err
-	querier.PassOn(l.ctx, res.Warnings)
-	return res.Value
+// LookUp completes a request with a query over a time range, and runs it. The warnings go to the context.
+func LookUp(
+	ctx context.Context, store Querier, interval model.Interval, query *syntax.LogQuery, req engine.Request,
+) (engine.Value, error) {
+	req = req.With(engine.Query{Text: query.String(), Expr: query, Start: interval.Start, End: interval.End})
+	res, err := store.Query(ctx, req)
+	querier.PassOn(ctx, res.Warnings)
+	return res.Value, err
 }
 
 // finds reports whether some line matches all terms. It ends at the first such line.
