@@ -37,7 +37,7 @@ func serve(t *testing.T, pause time.Duration) string {
 	t.Helper()
 	cfg := rpc.DefaultConfig
 	cfg.Server.Grace = time.Millisecond
-	s, err := rpc.NewServer(cfg, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
+	s, err := rpc.NewServer(cfg, prometheus.NewRegistry())
 	require.NoError(t, err)
 	double.Serve(s, func(ctx context.Context, n int) (int, error) {
 		if n < 0 {
@@ -114,7 +114,7 @@ func TestAsk(t *testing.T) {
 func TestFollow(t *testing.T) {
 	cfg := rpc.DefaultConfig
 	cfg.Server.Grace = time.Millisecond
-	s, err := rpc.NewServer(cfg, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
+	s, err := rpc.NewServer(cfg, prometheus.NewRegistry())
 	require.NoError(t, err)
 	var streams atomic.Int32
 	s.HandleStream("observe", func(ctx context.Context, _ []byte, send func([]byte) error) error {

@@ -49,7 +49,7 @@ func idleMember(t *testing.T, id string) (ring.Member, <-chan struct{}) {
 	t.Helper()
 	cfg := rpc.DefaultConfig
 	cfg.Server.Grace = time.Millisecond
-	s, err := rpc.NewServer(cfg, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
+	s, err := rpc.NewServer(cfg, prometheus.NewRegistry())
 	require.NoError(t, err)
 	subscribed := make(chan struct{}, 100)
 	s.HandleStream("observe", func(ctx context.Context, _ []byte, _ func([]byte) error) error {

@@ -70,7 +70,7 @@ func newTestCluster(t testing.TB, members, factor int) *testCluster {
 	log := slog.New(slog.DiscardHandler)
 	for i := range members {
 		m := &testMember{Member: ring.Member{ID: fmt.Sprint("m", i), Addr: fmt.Sprint("m", i, ":9095"), Self: i == 0}, c: c, lines: map[string]int{}}
-		server, err := rpc.NewServer(rpc.DefaultConfig, prometheus.NewRegistry(), log)
+		server, err := rpc.NewServer(rpc.DefaultConfig, prometheus.NewRegistry())
 		require.NoError(t, err)
 		server.HandlePush(m.store)
 		m.pool, err = rpc.NewPool(rpc.DefaultConfig, m.Addr, server, prometheus.NewRegistry(), log)

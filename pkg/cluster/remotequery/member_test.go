@@ -39,7 +39,7 @@ func startMember(t *testing.T) *member {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	m := &member{addr: l.Addr().String(), metrics: prometheus.NewRegistry()}
-	m.server, err = rpc.NewServer(cfg, m.metrics, discard)
+	m.server, err = rpc.NewServer(cfg, m.metrics)
 	require.NoError(t, err)
 	m.pool, err = rpc.NewPool(cfg, "", nil, m.metrics, discard)
 	require.NoError(t, err)

@@ -59,7 +59,7 @@ func listen(t *testing.T, addr string) net.Listener {
 func serveMember(t *testing.T, cfg Config, l net.Listener) *member {
 	t.Helper()
 	cfg.Addr = cmp.Or(cfg.Addr, l.Addr().String())
-	s, err := NewServer(cfg, prometheus.NewRegistry(), discard)
+	s, err := NewServer(cfg, prometheus.NewRegistry())
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)

@@ -5,7 +5,6 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"strings"
 	"sync"
@@ -48,7 +47,6 @@ const (
 // Server runs handlers for other members.
 type Server struct {
 	cfg     Config
-	log     *slog.Logger
 	metrics *serverMetrics
 	grpc    *grpc.Server
 	health  *health.Server
@@ -61,12 +59,12 @@ type Server struct {
 }
 
 // NewServer returns a server without handlers. It accepts compressed calls whatever the configuration is.
-func NewServer(cfg Config, reg prometheus.Registerer, log *slog.Logger) (*Server, error) {
+func NewServer(cfg Config, reg prometheus.Registerer) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
 	s := &Server{
-		cfg: cfg, log: log, metrics: newServerMetrics(reg), health: health.NewServer(),
+		cfg: cfg, metrics: newServerMetrics(reg), health: health.NewServer(),
 		handlers: map[string]StreamHandler{}, stopping: make(chan struct{}),
 	}
 	c := cfg.Server

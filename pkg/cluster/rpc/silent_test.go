@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"log/slog"
 	"net"
 	"testing"
 	"testing/synctest"
@@ -34,7 +33,7 @@ func (l pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 // TestSilentCaller has a client that connects and sends nothing: a server that shuts down does not wait for it for long.
 func TestSilentCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, err := NewServer(DefaultConfig, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
+		s, err := NewServer(DefaultConfig, prometheus.NewRegistry())
 		require.NoError(t, err)
 		l := pipeListener{conns: make(chan net.Conn)}
 		l.done, l.end = context.WithCancel(t.Context())

@@ -56,7 +56,7 @@ func newTestCluster(t *testing.T, n int) *testCluster {
 		m := &testMember{c: c, id: fmt.Sprint(i)}
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
-		server, err := rpc.NewServer(cfg, prometheus.NewRegistry(), log)
+		server, err := rpc.NewServer(cfg, prometheus.NewRegistry())
 		require.NoError(t, err)
 		pool, err := rpc.NewPool(cfg, l.Addr().String(), server, prometheus.NewRegistry(), log)
 		require.NoError(t, err)

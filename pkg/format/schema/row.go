@@ -46,13 +46,6 @@ type RowBuffer struct {
 	values map[string]SeriesID
 }
 
-// Reset removes the rows and reuses the memory of the last arena.
-func (b *RowBuffer) Reset() {
-	clear(b.Rows)
-	b.Rows = b.Rows[:0]
-	b.arena = b.arena[:0]
-}
-
 // room returns the arena with capacity for n more bytes.
 func (b *RowBuffer) room(n int) []byte {
 	if cap(b.arena)-len(b.arena) < n {

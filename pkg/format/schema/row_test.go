@@ -188,7 +188,7 @@ func TestPrefixes(t *testing.T) {
 			5*MillisPerDay + 10: {5*MillisPerDay + 10, 5*MillisPerDay + 11},
 		} {
 			c := ChunkName{ChunkRef: model.ChunkRef{Tenant: "acme", From: 5 * MillisPerDay, Through: through}}
-			b.Reset()
+			b = RowBuffer{}
 			p.AppendChunk(&b, (Periods{p}).DayRanges(c.From, c.Through)[0], id, c)
 			seek := AppendChunkSeek(AppendChunkPrefix(nil, "acme", 5, id), 5, from[0])
 			require.LessOrEqual(t, bytes.Compare(seek, b.Rows[0].Key), 0)
@@ -267,10 +267,9 @@ func BenchmarkAppendSeries(b *testing.B) {
 	p := period(13)
 	lbls := labels.FromStrings("app", "app-1", "cluster", "prod", "container", "main", "level", "info", "namespace", "ns-1",
 		"pod", "app-1-6f7c9d-x2x4z", "region", "eu-west-1", "stream", "stderr")
-	var buf RowBuffer
 	b.ReportAllocs()
 	for b.Loop() {
-		buf.Reset()
+		var buf RowBuffer
 		p.AppendSeries(&buf, "fake", 20464, SeriesIDOf(lbls), lbls)
 	}
 }

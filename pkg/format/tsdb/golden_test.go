@@ -49,7 +49,6 @@ func TestWorkedExample(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, x.Check())
 	require.Equal(t, 3, x.Version())
-	require.EqualValues(t, 0x9c237171, x.Checksum())
 	from, through := x.Bounds()
 	require.Equal(t, []int64{1768082400250, 1768179600250}, []int64{from, through})
 	refs, err := x.postingsAt(x.all)

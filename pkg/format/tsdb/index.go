@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math"
 	"slices"
 	"strings"
@@ -51,7 +50,6 @@ type labelName struct {
 type toc struct {
 	symbols, series, labelIndices, labelIndexTable, postings, postingsTable, fingerprints uint64
 	from, through                                                                         int64
-	checksum                                                                              uint32
 }
 
 // Open parses the tables of a file. The bytes must not change while the index is in use.
@@ -98,7 +96,6 @@ func (x *Index) readTOC() error {
 		}
 	}
 	t.from, t.through = int64(d.Be64()), int64(d.Be64())
-	t.checksum = crc32.Checksum(content, castagnoli)
 	if t.series > t.labelIndices {
 		return fmt.Errorf("%w: the series section starts at offset %d, after its end at offset %d",
 			ErrCorrupt, t.series, t.labelIndices)
@@ -169,9 +166,6 @@ func (x *Index) Version() int { return int(x.version) }
 
 // Bounds returns the first and the last millisecond of any chunk.
 func (x *Index) Bounds() (from, through int64) { return x.toc.from, x.toc.through }
-
-// Checksum returns the checksum of the table of contents, which is the last part of a compacted file's name.
-func (x *Index) Checksum() uint32 { return x.toc.checksum }
 
 // symbol returns a symbol as a slice of the file.
 func (x *Index) symbol(n uint64) ([]byte, error) {

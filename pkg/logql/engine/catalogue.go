@@ -45,8 +45,6 @@ type CatalogueField struct {
 	// Path has the keys that lead to a field of JSON.
 	Path []string
 	Kind skipindex.FieldKind
-	// Arrays is set if some line may have an array in the place of the field.
-	Arrays bool
 	// Values estimates the number of distinct values. It is the greatest number in a block.
 	Values int
 	// Group is the value of the label CatalogueRequest.NumbersBy.
@@ -381,7 +379,7 @@ func (c *cataloguer) result() Catalogue {
 		field := CatalogueField{Name: key.name, Source: sourceNames[key.source], Kind: f.Kind, Values: f.Values}
 		field.Group = key.group
 		if key.source == skipindex.JSON {
-			field.Path, field.Arrays = strings.Split(f.Path, skipindex.PathSeparator), f.Irregular
+			field.Path = strings.Split(f.Path, skipindex.PathSeparator)
 		}
 		out.Fields = append(out.Fields, field)
 	}

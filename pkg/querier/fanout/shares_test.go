@@ -186,7 +186,7 @@ func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
 	}
 	c.addrs = slices.Sorted(maps.Keys(listeners)) // Shares prefer the first address.
 	for i, memory := range memories {
-		s, err := rpc.NewServer(cfg, prometheus.NewRegistry(), logger)
+		s, err := rpc.NewServer(cfg, prometheus.NewRegistry())
 		require.NoError(t, err)
 		remotequery.Serve(s, remotequery.Source{Logs: memory})
 		running.Go(func() { _ = s.Serve(t.Context(), countingListener{listeners[c.addrs[i]], &c.sent}) })

@@ -46,9 +46,6 @@ func (e *Error) Error() string {
 	return e.Message + " (" + strings.Join(where, ", ") + ")"
 }
 
-// Line returns the line and the column of the error, counted from 1; 0 if they are unknown.
-func (e *Error) Line() (line, col int) { return e.line, e.col }
-
 // File is the content of one YAML document of a rule file.
 type File struct {
 	// Namespace is the key `namespace` of the document; mostly empty.
