@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/background"
 	"logstore/internal/certs"
 	"logstore/internal/cpupool"
 	"logstore/internal/diskbudget"
@@ -134,7 +135,7 @@ type App struct {
 	deletesNote *memberdir.DeletesNote
 	recovery    *memberdir.Recovery
 	// tasks run in the background for requests that do not wait for them.
-	tasks *server.Tasks
+	tasks *background.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
 	unlock func() error
 	// indexPlaces is the text of that lock.
@@ -152,7 +153,7 @@ func New(setup *config.Setup, build api.BuildInfo, log io.Writer) (*App, error) 
 // NewIn is New for a process whose network, buckets or caches are replaced.
 func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Writer) (_ *App, err error) {
 	cfg := setup.Config
-	a := &App{env: env, cfg: cfg, build: build, stopping: stopRequest{c: make(chan struct{})}, level: &slog.LevelVar{}, registry: newRegistry(build), changes: dataversion.NewWriteCounters(), tasks: server.NewTasks(), unlock: func() error { return nil }}
+	a := &App{env: env, cfg: cfg, build: build, stopping: stopRequest{c: make(chan struct{})}, level: &slog.LevelVar{}, registry: newRegistry(build), changes: dataversion.NewWriteCounters(), tasks: background.NewTasks(), unlock: func() error { return nil }}
 	a.logger, a.certs = NewLogger(cfg, log, a.level), certs.NewMetrics(a.registry)
 	a.discards.Log = a.logger
 	LogSetup(a.logger, setup)

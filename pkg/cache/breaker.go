@@ -128,13 +128,13 @@ func (b *breaker) failed(key string, err error) {
 	if first {
 		b.guard.logger.Warn("cache unavailable, continuing without it", "cache", b.guard.name(b.at), "err", err)
 	}
-	b.guard.do(b.probeUntilUp)
+	b.guard.tasks.Go(b.probeUntilUp)
 }
 
 // check probes the server with a key in the background, before a query needs it. A slow response is no failure: a
 // process that starts is busy.
 func (b *breaker) check(key string) {
-	b.guard.do(func(ctx context.Context) {
+	b.guard.tasks.Go(func(ctx context.Context) {
 		if err := b.probe(ctx, key); err != nil && !errors.Is(err, errSlow) && ctx.Err() == nil {
 			b.failed(key, err)
 		}

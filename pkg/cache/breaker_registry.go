@@ -1,22 +1,21 @@
 package cache
 
 import (
-	"context"
 	"log/slog"
 	"strings"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"logstore/internal/background"
 )
 
 // breakerRegistry is what the breakers of a client have in common: the caches that use the client, and the goroutines
 // that probe servers.
 type breakerRegistry struct {
 	logger *slog.Logger
-	// ctx is that of the goroutines. It ends when the last cache has left.
-	ctx    context.Context
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	// tasks are the goroutines. They end when the last cache has left.
+	tasks *background.Tasks
 
 	mu     sync.Mutex
 	names  []string           // of the caches
@@ -28,9 +27,7 @@ func newBreakerRegistry(logger *slog.Logger) *breakerRegistry {
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
-	g := &breakerRegistry{logger: logger}
-	g.ctx, g.cancel = context.WithCancel(context.Background())
-	return g
+	return &breakerRegistry{logger: logger, tasks: background.NewTasks()}
 }
 
 // join adds a cache that uses the client, and its gauge of open breakers.
@@ -61,21 +58,4 @@ func (g *breakerRegistry) count(change int) {
 	for _, gauge := range g.gauges {
 		gauge.Set(float64(g.open))
 	}
-}
-
-// do runs work in a goroutine, with a context that close cancels.
-func (g *breakerRegistry) do(work func(ctx context.Context)) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.ctx.Err() == nil {
-		g.wg.Go(func() { work(g.ctx) })
-	}
-}
-
-// close cancels the goroutines and waits until they have ended.
-func (g *breakerRegistry) close() {
-	g.mu.Lock()
-	g.cancel()
-	g.mu.Unlock()
-	g.wg.Wait()
 }

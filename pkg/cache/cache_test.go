@@ -153,7 +153,7 @@ func TestBreakerSaysEachChangeOnce(t *testing.T) {
 			}
 			return nil
 		})
-		defer g.close()
+		defer g.tasks.End()
 		for round := range 2 {
 			dead.Store(true)
 			require.True(t, b.allow())
@@ -180,7 +180,7 @@ func TestBreakerOfAnUnsteadyServer(t *testing.T) {
 		gauge := prometheus.NewGauge(prometheus.GaugeOpts{})
 		g.join("chunks", gauge)
 		b := newBreaker(g, "", func(context.Context, string) error { return nil })
-		defer g.close()
+		defer g.tasks.End()
 		failures := 0
 		for range 6000 { // ten minutes
 			if b.allow() {
@@ -212,7 +212,7 @@ func TestGoneServerIsNotOpen(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { _ = b.Close() }()
 	m := NewMemcached(Config{Name: "test", Memcached: MemcachedConfig{Addresses: a.Addr().String() + "," + b.Addr().String()}}, Deps{})
-	defer m.guard.close()
+	defer m.guard.tasks.End()
 	m.update(t.Context())
 	for _, n := range m.nodes {
 		n.breaker.failed("key", errLate)

@@ -131,14 +131,14 @@ func (m *Memcached) Put(key string, value []byte) {
 func (m *Memcached) Run(ctx context.Context) error {
 	m.update(ctx)
 	if m.cfg.Update > 0 {
-		m.guard.do(func(ctx context.Context) {
+		m.guard.tasks.Go(func(ctx context.Context) {
 			for backoff.Sleep(ctx, m.cfg.Update) == nil {
 				m.update(ctx)
 			}
 		})
 	}
 	m.writes.run(ctx)
-	m.guard.close()
+	m.guard.tasks.End()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var errs []error

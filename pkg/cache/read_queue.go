@@ -162,7 +162,7 @@ func (r *readQueues) read(q *readQueue, batch []*keyRead, expectedBytes int) (fi
 		names[i] = k.name
 	}
 	// A batch serves several callers, so it ends with the client and not with one of them.
-	client := q.breaker.guard.ctx
+	client := q.breaker.guard.tasks.Context()
 	budget := ReadBudget + transferTime(expectedBytes)
 	ctx, cancel := context.WithTimeout(client, budget)
 	defer cancel()

@@ -133,7 +133,7 @@ func TestInconclusiveTimeoutIsRetried(t *testing.T) {
 	for _, pause := range []time.Duration{100 * time.Millisecond, 10 * ReadBudget} {
 		synctest.Test(t, func(t *testing.T) {
 			guard := newBreakerRegistry(nil)
-			defer guard.close()
+			defer guard.tasks.End()
 			b := newBreaker(guard, "", func(context.Context, string) error { return nil })
 			keys := &serverKeys{server: &pausingServer{pause: pause}, breaker: b, names: []string{"key"}}
 			read := newReadQueues(0, 0, newMetrics("chunks", "redis", nil)).add(t.Context(), keys)[0]
@@ -154,7 +154,7 @@ func TestLateWriteLetsTheProbeDecide(t *testing.T) {
 	for _, probeErr := range []error{nil, errLate} {
 		synctest.Test(t, func(t *testing.T) {
 			guard := newBreakerRegistry(nil)
-			defer guard.close()
+			defer guard.tasks.End()
 			b := newBreaker(guard, "", func(context.Context, string) error { return probeErr })
 			r := &remote{
 				metrics: newMetrics("chunks", "redis", nil),

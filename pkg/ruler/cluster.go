@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"logstore/internal/server"
+	"logstore/internal/background"
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/model/tenant"
@@ -35,7 +35,7 @@ type ClusterDeps struct {
 	// Server receives the calls of other members.
 	Server *rpc.Server
 	// Tasks runs the notifications of other members.
-	Tasks *server.Tasks
+	Tasks *background.Tasks
 	// Ready returns an error until the store can execute queries.
 	Ready func() error
 	// RingChanged returns a channel that is closed when the owners of groups may have changed.

@@ -1,4 +1,4 @@
-package server
+package background
 
 import (
 	"context"
@@ -28,6 +28,9 @@ func (t *Tasks) Go(task func(context.Context)) {
 		t.running.Go(func() { task(t.ctx) })
 	}
 }
+
+// Context returns the context of the tasks.
+func (t *Tasks) Context() context.Context { return t.ctx }
 
 // End cancels the tasks that run and returns when they have returned. No task starts after that.
 func (t *Tasks) End() {
