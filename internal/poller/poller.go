@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"logstore/internal/background"
 )
 
 // MaxWait bounds the wait for one poll, counted from its beginning. So a remote side that hangs delays the callers
@@ -102,10 +104,7 @@ func (p *Poller) due() bool {
 
 // Wake requests a poll, and does not wait for it.
 func (p *Poller) Wake() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
+	background.Wake(p.wake)
 }
 
 // Use returns when the state is about as recent as Interval, or after MaxWait. It does not wait without Run, or while

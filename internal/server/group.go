@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"time"
+
+	"logstore/internal/background"
 )
 
 // Group are the running parts of the process. Each has a context of its own, so that they can be stopped in order.
@@ -43,10 +45,7 @@ func (p *Group) Start(name string, run func(context.Context) error) {
 		if ctx.Err() == nil {
 			p.states.Set(name, "Failed")
 			p.logger.Error("service failed", "part", name, "err", pt.err)
-			select {
-			case p.failed <- struct{}{}:
-			default:
-			}
+			background.Wake(p.failed)
 		}
 	}()
 }

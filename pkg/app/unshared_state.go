@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/background"
 	"logstore/internal/backoff"
 	"logstore/pkg/cluster"
 	"logstore/pkg/config"
@@ -76,10 +77,7 @@ func (u *unsharedState) reasons() []string {
 
 // compareSoon is called when the members or their requests have changed.
 func (u *unsharedState) compareSoon() {
-	select {
-	case u.wake <- struct{}{}:
-	default:
-	}
+	background.Wake(u.wake)
 }
 
 // run compares until the context ends. After a change it does so several times, because the ring may lag behind.

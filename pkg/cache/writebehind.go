@@ -3,6 +3,8 @@ package cache
 import (
 	"context"
 	"sync"
+
+	"logstore/internal/background"
 )
 
 // WriteConfig configures the write-behind queue.
@@ -72,10 +74,7 @@ func (w *writeBehind) put(p pair) {
 		w.metrics.dropped.Inc()
 		return
 	}
-	select {
-	case w.wake <- struct{}{}:
-	default: // all goroutines are awake or about to be
-	}
+	background.Wake(w.wake)
 }
 
 // take removes the next batch from the queue; it is empty when the queue is.

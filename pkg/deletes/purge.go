@@ -3,6 +3,7 @@ package deletes
 import (
 	"context"
 
+	"logstore/internal/background"
 	"logstore/internal/backoff"
 )
 
@@ -17,10 +18,7 @@ func (s *Store) wantPurgeLocked(next *requestTable) {
 	}
 	for name, p := range next.parts {
 		if p.State == Processed && s.current.parts[name].State != Processed {
-			select {
-			case s.purgeWanted <- struct{}{}:
-			default:
-			}
+			background.Wake(s.purgeWanted)
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/background"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
@@ -293,10 +294,7 @@ func (w *replicatedWrite) send(b *batch) {
 		w.mu.Lock()
 		w.results = append(w.results, result{b, err})
 		w.mu.Unlock()
-		select {
-		case w.wake <- struct{}{}:
-		default:
-		}
+		background.Wake(w.wake)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/background"
 	"logstore/internal/diskbudget"
 	"logstore/internal/monotime"
 	"logstore/pkg/wal"
@@ -82,7 +83,7 @@ func (l *logs) runDisk(ctx context.Context) {
 			l.verify()
 		}
 		if l.draining.Load() || l.drainWanted.Load() || l.lostSegments() > l.lostSeen.Load() {
-			notify(l.signal)
+			background.Wake(l.signal)
 		}
 	}
 }

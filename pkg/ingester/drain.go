@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"logstore/internal/background"
 )
 
 // leastDrainShare keeps the logs from being drained while they have less than this fraction of the disk and pushes are
@@ -42,7 +44,7 @@ func (t *walTruncator) awaitDrain(ctx context.Context, request drainRequest) err
 		case requests <- request:
 			requests = nil
 		case <-poll.C:
-			notify(t.logs.signal)
+			background.Wake(t.logs.signal)
 		case <-request.ended:
 			return nil
 		case <-t.stopped:

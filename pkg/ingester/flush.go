@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"logstore/internal/background"
 	"logstore/internal/backoff"
 	"logstore/internal/diskbudget"
 	"logstore/internal/failpoint"
@@ -218,7 +219,7 @@ func (f *flusher) indexed(batch []*memChunk) {
 		s.mu.Unlock()
 	}
 	if f.flushes.outstanding.Load() == 0 {
-		notify(f.logs.signal)
+		background.Wake(f.logs.signal)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/background"
 	"logstore/internal/diskbudget"
 	"logstore/internal/monotime"
 	"logstore/pkg/wal"
@@ -179,7 +180,7 @@ func (l *logs) logPush(ps *pushState) (uint64, error) {
 			return 0, fmt.Errorf("%w: %w", ErrLog, err)
 		}
 		seg = at.Segment
-		notify(l.signal)
+		background.Wake(l.signal)
 	}
 	for k := range ps.items {
 		// A concurrent push may have defined the stream in a later segment already.

@@ -3,6 +3,7 @@ package ingester
 import (
 	"sync"
 
+	"logstore/internal/background"
 	"logstore/pkg/wal"
 )
 
@@ -102,7 +103,7 @@ func (r *flushedRefs) removable(oldest, current, data, parts uint64) uint64 {
 // wantDrain asks for a drain, unless one is running.
 func (l *logs) wantDrain() {
 	if !l.draining.Load() && !l.drainWanted.Swap(true) {
-		notify(l.signal)
+		background.Wake(l.signal)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/background"
 	"logstore/internal/backoff"
 	"logstore/internal/monotime"
 	"logstore/pkg/format/chunk"
@@ -384,7 +385,7 @@ func (r *replayer) waitMemory(ctx context.Context) error {
 		return err
 	}
 	for r.memory.used.Load() > r.memory.limit() {
-		notify(r.memory.signal)
+		background.Wake(r.memory.signal)
 		if err := backoff.Sleep(ctx, 5*time.Millisecond); err != nil {
 			return err
 		}

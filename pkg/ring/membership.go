@@ -4,6 +4,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"logstore/internal/background"
 )
 
 // watched is the local state of another member. Clocks of machines differ, so ages are measured by the local one, from
@@ -253,10 +255,7 @@ func fewer(now, before []Member) bool {
 
 // touch triggers a new snapshot.
 func (r *Ring) touch() {
-	select {
-	case r.dirty <- struct{}{}:
-	default: // one is pending already
-	}
+	background.Wake(r.dirty)
 }
 
 // setHost adds the host to the addresses of this member that have none. New calls it, before any other goroutine uses

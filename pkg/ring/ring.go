@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"logstore/internal/background"
 )
 
 // Errors of Forget and Run.
@@ -177,10 +179,7 @@ func (r *Ring) Rejoin() {
 	if r.gossip == nil {
 		return
 	}
-	select {
-	case r.gossip.again <- struct{}{}:
-	default: // an attempt is pending already
-	}
+	background.Wake(r.gossip.again)
 }
 
 // Self returns this member.

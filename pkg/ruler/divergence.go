@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"logstore/internal/background"
 	"logstore/internal/backoff"
 	"logstore/pkg/cluster"
 )
@@ -79,10 +80,7 @@ func (s *divergence) run(ctx context.Context, period time.Duration) {
 
 // Changed triggers a comparison.
 func (s *divergence) Changed() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	background.Wake(s.wake)
 }
 
 // compare returns the members whose rules differ in several readings, by tenant. Members read a store one after the

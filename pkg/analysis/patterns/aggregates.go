@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/background"
 	"logstore/internal/membudget"
 	"logstore/pkg/model"
 )
@@ -63,7 +64,7 @@ func NewAggregates(step int64) *Aggregates {
 
 // Count counts a line. name is the text of the stream's labels.
 func (a *Aggregates) Count(tenant, name string, lbs labels.Labels, l Line) {
-	k := aggregateKey{tenant: tenant, stream: name, level: l.Level, step: l.Timestamp - mod(l.Timestamp, a.step)}
+	k := aggregateKey{tenant: tenant, stream: name, level: l.Level, step: floor(l.Timestamp, a.step)}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	c := a.counts[k]
@@ -73,10 +74,7 @@ func (a *Aggregates) Count(tenant, name string, lbs labels.Labels, l Line) {
 			return
 		}
 		if a.bytes += int64(aggregateBytes + 2*len(name) + len(l.Level)); a.bytes >= a.limit/2 {
-			select {
-			case a.halfFull <- struct{}{}:
-			default: // It has been asked for.
-			}
+			background.Wake(a.halfFull)
 		}
 		c = &aggregate{labels: lbs}
 		a.counts[k] = c

@@ -8,6 +8,8 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"logstore/internal/background"
 )
 
 // Forward calls a tool of a store. It returns the text of the result, and whether the tool has failed. An error means
@@ -84,10 +86,7 @@ func (c *pipeConn) Write(ctx context.Context, msg jsonrpc.Message) error {
 			clear(c.open) // No further response can be written.
 		}
 		c.mu.Unlock()
-		select {
-		case c.answered <- struct{}{}:
-		default:
-		}
+		background.Wake(c.answered)
 	}
 	return err
 }

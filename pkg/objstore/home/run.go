@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/background"
 	"logstore/internal/backoff"
 	"logstore/pkg/objstore"
 )
@@ -75,10 +76,7 @@ func (h *Home) warn(inDoubt bool, err error) {
 func (h *Home) noun() string { return cmp.Or(h.cfg.Noun, "state") }
 
 func (h *Home) wakeUp() {
-	select {
-	case h.wake <- struct{}{}:
-	default:
-	}
+	background.Wake(h.wake)
 }
 
 // step makes one attempt to bring the state to its configured home. It returns nil if nothing is left to do.

@@ -1,6 +1,10 @@
 package alertmanager
 
-import "sync"
+import (
+	"sync"
+
+	"logstore/internal/background"
+)
 
 // queue holds the alerts that wait for one Alertmanager, each once, oldest first.
 type queue struct {
@@ -34,10 +38,7 @@ func (q *queue) put(alerts []*Alert) (dropped int) {
 		dropped++
 	}
 	q.mu.Unlock()
-	select {
-	case q.ready <- struct{}{}:
-	default:
-	}
+	background.Wake(q.ready)
 	return dropped
 }
 
