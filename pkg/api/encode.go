@@ -3,7 +3,6 @@ package api
 import (
 	"bytes"
 	"encoding/json"
-	"math"
 	"net/http"
 	"strconv"
 	"sync"
@@ -204,7 +203,7 @@ func (e *encoder) point(p engine.Point) {
 	e.buf = append(e.buf, '[')
 	e.buf = appendSeconds(e.buf, p.T)
 	e.buf = append(e.buf, ',', '"')
-	e.buf = appendFloat(e.buf, p.V)
+	e.buf = strconv.AppendFloat(e.buf, p.V, 'f', -1, 64)
 	e.buf = append(e.buf, '"', ']')
 }
 
@@ -213,18 +212,6 @@ func appendSeconds(b []byte, ms int64) []byte {
 		return strconv.AppendInt(b, ms/1000, 10)
 	}
 	return strconv.AppendFloat(b, float64(ms)/1000, 'f', -1, 64)
-}
-
-func appendFloat(b []byte, v float64) []byte {
-	switch {
-	case math.IsInf(v, 1):
-		return append(b, "+Inf"...)
-	case math.IsInf(v, -1):
-		return append(b, "-Inf"...)
-	case math.IsNaN(v):
-		return append(b, "NaN"...)
-	}
-	return strconv.AppendFloat(b, v, 'f', -1, 64)
 }
 
 func (e *encoder) streams(streams engine.Streams, categorize bool) {

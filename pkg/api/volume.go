@@ -93,19 +93,10 @@ func (a *API) volumeRange(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	stamps := []int64{querier.VolumeTimestamp(v.Interval.Start, v.Step, end)}
-	for at := nextMultiple(v.Interval.Start, v.Step); at < end; at += v.Step {
+	for at := (model.FloorDiv(v.Interval.Start, v.Step) + 1) * v.Step; at < end; at += v.Step {
 		stamps = append(stamps, querier.VolumeTimestamp(at, v.Step, end))
 	}
 	return writeVolumes(a.slotOf(r), w, volumes, stamps, warnings.List())
-}
-
-// nextMultiple returns the least multiple of step that is greater than t.
-func nextMultiple(t, step int64) int64 {
-	rest := t % step
-	if rest < 0 {
-		rest += step
-	}
-	return t - rest + step
 }
 
 func writeVolumes(cpu *cpupool.Slot, w http.ResponseWriter, volumes []querier.Volume, stamps []int64, warnings []string) error {

@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 
 	"golang.org/x/crypto/bcrypt"
@@ -185,11 +186,7 @@ func (d *credentialIndex) remember(k tokenHash, good bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.checked) >= maxChecked {
-		for k, good := range d.checked {
-			if !good {
-				delete(d.checked, k)
-			}
-		}
+		maps.DeleteFunc(d.checked, func(_ tokenHash, good bool) bool { return !good })
 		if len(d.checked) >= maxChecked {
 			clear(d.checked)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/backoff"
 	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/push/writeapi"
@@ -128,10 +129,7 @@ func (s *subscription) follow(ctx context.Context, g *gap) {
 			m.log.Debug("live tail lost its connection to a member", "member", g.member.ID, "err", err)
 		}
 		s.check(ctx, g, false)
-		select {
-		case <-time.After(resubscribeInterval):
-		case <-ctx.Done():
-		}
+		_ = backoff.Sleep(ctx, resubscribeInterval) // The loop checks the context.
 	}
 }
 

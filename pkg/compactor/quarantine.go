@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -109,11 +110,9 @@ func (b *badFiles) keep(in objstore.Bucket, prefix string, listed map[string]boo
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for k := range b.files {
-		if k.bucket == in.Name() && strings.HasPrefix(k.key, prefix) && !listed[k.key] {
-			delete(b.files, k)
-		}
-	}
+	maps.DeleteFunc(b.files, func(k badKey, _ badFile) bool {
+		return k.bucket == in.Name() && strings.HasPrefix(k.key, prefix) && !listed[k.key]
+	})
 }
 
 // damaged returns the keys of the damaged ones.

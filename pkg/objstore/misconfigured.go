@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"logstore/internal/backoff"
 )
 
 // These errors name no bucket, because clients without credentials see them.
@@ -52,9 +54,6 @@ func Confirm(ctx context.Context, b Bucket) {
 	isUnconfirmed := func(m *meter) bool { return !m.hasSucceeded.Load() }
 	for ctx.Err() == nil && slices.ContainsFunc(layersOf[*meter](b), isUnconfirmed) {
 		_ = b.List(ctx, askKey, func(ObjectInfo) error { return nil }) // The meter notes the result.
-		select {
-		case <-ctx.Done():
-		case <-time.After(confirmEvery):
-		}
+		_ = backoff.Sleep(ctx, confirmEvery)                           // The loop checks the context.
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -77,11 +78,7 @@ func (c *DeletePreview) Count(ctx context.Context, r deletes.Request) (int64, bo
 		c.logger.Debug("cannot count the lines that a delete request hides", "tenant", r.Tenant, "request", r.ID, "err", err)
 		return 0, false
 	}
-	for key, known := range c.known {
-		if now.Sub(known.at) >= countedFor {
-			delete(c.known, key)
-		}
-	}
+	maps.DeleteFunc(c.known, func(_ string, known countedLines) bool { return now.Sub(known.at) >= countedFor })
 	c.known[key] = countedLines{lines, now}
 	return lines, true
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/analysis/patterns/miner"
+	"logstore/pkg/model"
 )
 
 // Config configures mining and its limits.
@@ -140,15 +141,8 @@ func (m *Miner) train(l Line, create bool) (ok bool) {
 	return ok
 }
 
-func mod(a, b int64) int64 {
-	if r := a % b; r >= 0 {
-		return r
-	}
-	return a%b + b
-}
-
 // floor returns the greatest multiple of step that is not above t.
-func floor(t, step int64) int64 { return t - mod(t, step) }
+func floor(t, step int64) int64 { return model.FloorDiv(t, step) * step }
 
 // seriesOf returns a series of a template, which is new if there was none.
 func (m *Miner) seriesOf(t *miner.Template, v variant) *series {

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"maps"
 	"math"
 	"slices"
 
@@ -246,10 +247,7 @@ func (w *fileWriter) appendChunks(b []byte, chunks []Chunk) []byte {
 
 // writePostings writes what follows the series: label indices, postings, the tables of both, and the table of contents.
 func (w *fileWriter) writePostings() {
-	pairs := make([]pair, 0, len(w.postings))
-	for p := range w.postings {
-		pairs = append(pairs, p)
-	}
+	pairs := slices.AppendSeq(make([]pair, 0, len(w.postings)), maps.Keys(w.postings))
 	// Symbols are numbered in ascending order.
 	slices.SortFunc(pairs, func(x, y pair) int { return cmp.Or(cmp.Compare(x.name, y.name), cmp.Compare(x.value, y.value)) })
 	w.toc.labelIndices = uint64(len(w.b))

@@ -3,6 +3,7 @@ package linematch
 import (
 	"regexp/syntax"
 	"slices"
+	"strings"
 	"unicode"
 
 	"logstore/internal/regexpcost"
@@ -222,12 +223,7 @@ func joinLiterals(a, b Literal) (Literal, bool) {
 }
 
 func caseless(s string) bool {
-	for _, r := range s {
-		if unicode.SimpleFold(r) != r {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(s, func(r rune) bool { return unicode.SimpleFold(r) != r })
 }
 
 // requiredOf returns groups of literals: every match of the parts has one of each group.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/backoff"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
@@ -134,10 +135,8 @@ func (s *Server) catchUp(ctx context.Context, t *tail, running *sync.WaitGroup) 
 	t.catchingUp = true
 	out := make(chan []tailEntry, 1)
 	running.Go(func() {
-		select {
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, time.Until(t.begun.Add(subscribed))) != nil {
 			return
-		case <-time.After(time.Until(t.begun.Add(subscribed))):
 		}
 		search, cancel := context.WithTimeout(ctx, catchUpTimeout)
 		defer cancel()

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -192,11 +193,7 @@ func (s *Store) writeGroupBy(
 	ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte,
 	upload func(ctx context.Context, to objstore.Bucket, key string, data []byte) error,
 ) error {
-	refs := make([]model.ChunkRef, 0, len(objects))
-	for ref := range objects {
-		refs = append(refs, ref)
-	}
-	slices.SortFunc(refs, skipindex.CompareBundled)
+	refs := slices.SortedFunc(maps.Keys(objects), skipindex.CompareBundled)
 	state := newState(BundleVersions, 0)
 	w, part := skipindex.BundleWriter{Tenant: g.tenant}, 0
 	write := func() error {

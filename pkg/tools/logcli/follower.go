@@ -276,11 +276,7 @@ func (f *follower) forget() {
 	slices.Sort(times)
 	f.horizon = max(f.horizon, f.newest-int64(rememberFor), times[len(times)/2])
 	for _, m := range []map[entryKey]int{f.shown, f.tail} {
-		for k := range m {
-			if k.at < f.horizon {
-				delete(m, k)
-			}
-		}
+		maps.DeleteFunc(m, func(k entryKey, _ int) bool { return k.at < f.horizon })
 	}
 }
 
