@@ -36,7 +36,7 @@ func (h Host) outlastsService(dir string) error {
 	if dir == "" {
 		return nil
 	}
-	path, isPrivate := realPath(dir)+"/", false
+	path, isPrivate := RealPath(dir)+"/", false
 	for line := range strings.Lines(h.mounts) {
 		// The fourth field is what is mounted, and the fifth where, see proc_pid_mountinfo(5). A later mount covers an
 		// earlier one.
@@ -51,14 +51,14 @@ func (h Host) outlastsService(dir string) error {
 		"every stop, so lines would be lost: move the data below /var/lib/logstore, and configure that path", dir)
 }
 
-// realPath returns the absolute path of a directory that need not exist, without symbolic links.
-func realPath(dir string) string {
+// RealPath returns the absolute path of a directory that need not exist, without symbolic links.
+func RealPath(dir string) string {
 	dir, _ = filepath.Abs(dir) // Without a working directory, the path matches no mount.
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
 		return resolved
 	}
 	if parent := filepath.Dir(dir); filepath.IsAbs(dir) && parent != dir {
-		return filepath.Join(realPath(parent), filepath.Base(dir))
+		return filepath.Join(RealPath(parent), filepath.Base(dir))
 	}
 	return dir
 }

@@ -153,14 +153,7 @@ func (p *backupPlace) requireApart(cfg *config.Config) error {
 // directory need not exist.
 func realDirectory(dir string) string {
 	const separator = string(filepath.Separator)
-	dir, _ = filepath.Abs(dir) // It fails without a working directory, and then so does opening the directory.
-	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
-		return strings.TrimSuffix(resolved, separator) + separator
-	}
-	if parent := filepath.Dir(dir); parent != dir {
-		return realDirectory(parent) + filepath.Base(dir) + separator
-	}
-	return dir
+	return strings.TrimSuffix(componentconfig.RealPath(dir), separator) + separator
 }
 
 // keepFilesPrivate gives new files and directories the permissions that the store gives to its own.
