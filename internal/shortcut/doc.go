@@ -14,9 +14,9 @@
 //
 // A Switch turns a shortcut off, but only in a build with the tag shortcuts:
 //
-//	var talliesSwitch = shortcut.NewSwitch("tallies")
+//	var idsFirstSwitch = shortcut.NewSwitch("ids-first")
 //
-//	if talliesSwitch.Off() {
+//	if idsFirstSwitch.Off() {
 //		return false
 //	}
 //

@@ -79,12 +79,6 @@ func (c *Column) OpenValues(e Encoded) bool {
 	return e.Data == nil || c.DecodeValues(e.Data)
 }
 
-// OpenTally is OpenValues that also counts the entries of each value: see column.Column.Tally. e must have data.
-func (c *Column) OpenTally(e Encoded, entries int, counts []uint32) ([]uint32, bool) {
-	c.Encoded = e
-	return c.Tally(e.Data, entries, counts)
-}
-
 // Kind returns the numeric type of the values.
 func (c *Column) Kind() Kind { return c.kind }
 

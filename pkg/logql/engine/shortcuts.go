@@ -28,7 +28,6 @@ var (
 var (
 	uniqueLabelSwitch    = shortcut.NewSwitch("unique-label")
 	decodedBlocksSwitch  = shortcut.NewSwitch("decoded-blocks")
-	talliesSwitch        = shortcut.NewSwitch("tallies")
 	residentBlocksSwitch = shortcut.NewSwitch("resident-blocks")
 )
 

@@ -47,8 +47,8 @@ func regularView(r fieldgen.Random, entries int) sceneView {
 	return view
 }
 
-// TestTalliesAgainstPlain compares queries of a single field with the reference evaluator. COLUMN_SEED repeats a round.
-func TestTalliesAgainstPlain(t *testing.T) {
+// TestOneFieldAgainstPlain compares queries of one field with the reference evaluator. COLUMN_SEED repeats a round.
+func TestOneFieldAgainstPlain(t *testing.T) {
 	const entries = 300
 	for seed := range difftest.Seeds(t, "COLUMN_SEED", 30) {
 		r := fieldgen.Random{Rand: rand.New(rand.NewPCG(seed, 0))}
