@@ -33,14 +33,14 @@ func usageReport(t require.TestingT, p *harness.Process, query string) (report u
 	return report
 }
 
-// pushNoise pushes 2 MB of random lines, which fill chunks quickly.
+// pushNoise pushes 10 MB of random lines, which fill chunks quickly.
 func pushNoise(t *testing.T, p *harness.Process, service string, from time.Time) {
-	for k := range 20 {
+	for k := range 100 {
 		stream := wire.PushStream{Labels: fmt.Sprintf(`{service_name=%q}`, service)}
 		for i := range 100 {
 			noise := make([]byte, 500)
 			_, _ = rand.Read(noise)
-			at := from.Add(time.Duration(100*k+i) * time.Second).UnixNano()
+			at := from.Add(time.Duration(100*k+i) * 200 * time.Millisecond).UnixNano()
 			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: at, Line: fmt.Appendf(nil, "%x", noise)})
 		}
 		require.NoError(t, harness.PushAs(t, p, "fake", []wire.PushStream{stream}))
@@ -89,7 +89,8 @@ func sizesInBucket(t require.TestingT, c *harness.Cluster) map[string]inventory.
 func TestUsage(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t, 3, "-compactor.compaction-interval=2s", "-distributor.max-line-size=2000",
-		"-ingester.chunk-target-size=300000")
+		"-ingester.chunk-target-size=300000", "-shard-streams.enabled=false",
+		"-distributor.ingestion-burst-size-mb=20")
 	now := time.Now()
 	push := func(p *harness.Process, labels string, age time.Duration, lines, length int) error {
 		stream := wire.PushStream{Labels: labels}
@@ -174,14 +175,13 @@ func TestUsage(t *testing.T) {
 		// Replicas end their chunks at different lines after a hedged write, or if one has not yet compressed the first
 		// block of so small a chunk. The estimate reads no stored line, so it counts a line twice that one replica has
 		// stored and the other has in its open chunk. A chunk ends with the block that reaches the target size, and hex
-		// digits compress to half at best. An estimate without the stored chunks would be off by more than that.
-		const oneChunk = 2*300_000 + 256<<10
+		// digits compress to half at best. So a chunk has at most 862 KB of lines, less than a tenth of the stream.
 		for _, p := range c.Members {
 			services := usageReport(t, p, "").Traffic.Services
 			i := slices.IndexFunc(services, func(s usage.Service) bool { return s.Name == "noisy" })
 			require.NotEqual(t, -1, i)
 			t.Log("estimate:", services[i].Bytes)
-			require.InDelta(t, 2e6, services[i].Bytes, oneChunk)
+			require.InEpsilon(t, 10e6, services[i].Bytes, 0.1)
 		}
 	})
 
