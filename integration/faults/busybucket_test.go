@@ -11,6 +11,7 @@ import (
 
 	"logstore/integration/harness"
 	"logstore/integration/harness/faultproxy"
+	"logstore/pkg/objstore"
 )
 
 // flushing makes all members flush continuously and empties their shared cache, so that most lines are only in the
@@ -102,12 +103,12 @@ func TestAnswersWhileTheBucketFails(t *testing.T) {
 			return lacking, <-slowest
 		}
 		// A member treats a bucket as unresponsive after 1.5 s without data. On a busy machine that can happen to one
-		// that responds. Such a round proves nothing, so it is repeated.
+		// that responds. Only a round with a stall of that length proves nothing, and is repeated.
 		lacking, took := strike()
 		if !f.responds {
 			continue
 		}
-		inconclusive := func() bool { return lacking > 0 && took >= 300*time.Millisecond }
+		inconclusive := func() bool { return lacking > 0 && took >= objstore.ShortUnavailableTimeout }
 		for round := 1; round < 8 && inconclusive(); round++ {
 			lacking, took = strike()
 		}
