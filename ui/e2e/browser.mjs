@@ -80,6 +80,10 @@ export const shot = async (page, name) => { if (process.env.SHOTS) await page.sc
 // nano writes milliseconds and nanoseconds as the API has them.
 export const nano = (ms, ns = 0) => String(BigInt(ms) * 1000000n + BigInt(ns));
 
+// stepStart returns the start of the step that has a time, in milliseconds. A test that counts by steps takes its times
+// from here, so that its lines fall into the same steps in every run.
+export const stepStart = (step, time = Date.now()) => Math.floor(time / step) * step;
+
 // push sends lines, each a time in nanoseconds and a text, as one stream.
 export async function push(stream, values, headers = {}) {
   const res = await fetch(store + '/loki/api/v1/push', { method: 'POST', headers: { 'Content-Type': 'application/json', ...headers }, body: JSON.stringify({ streams: [{ stream, values }] }) });

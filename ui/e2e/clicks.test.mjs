@@ -1,14 +1,14 @@
 // The law of clicks: each kind of click, and a term that is typed after it, list exactly the lines that meet both.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { click, find, nano, newPage, open, push, shot, store } from './browser.mjs';
+import { click, find, nano, newPage, open, push, shot, stepStart, store } from './browser.mjs';
 import { source } from './source.mjs';
 
 const { narrowed } = await source('explore/fields/rewritten.ts');
 const { continued, forTyping } = await source('search/refine.ts');
 const { isSearch } = await source('search/terms.ts');
 
-const from = Math.floor(Date.now() / 3600e3) * 3600e3 - 2 * 3600e3;
+const from = stepStart(3600e3) - 2 * 3600e3;
 const range = { from, to: from + 3600e3 };
 const requests = Array.from({ length: 24 }, (_, n) => ({
   n,

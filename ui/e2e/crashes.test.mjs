@@ -1,10 +1,10 @@
 // Services that crash in a loop, with the reports of their runtimes. The browser's clock stands at 15:02 UTC yesterday.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { click, find, nano, newPage, open, push, shot } from './browser.mjs';
+import { click, find, nano, newPage, open, push, shot, stepStart } from './browser.mjs';
 
 const minute = 60e3;
-const now = (Math.floor(Date.now() / 86400e3) - 1) * 86400e3 + (15 * 60 + 2) * minute;
+const now = stepStart(86400e3) - 86400e3 + (15 * 60 + 2) * minute;
 const restarts = 12;
 
 const java = `Exception in thread "main" java.lang.OutOfMemoryError: Java heap space

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { look } from './axe.mjs';
-import { find, nano, newPage, open, push } from './browser.mjs';
+import { find, nano, newPage, open, push, stepStart } from './browser.mjs';
 import { source } from './source.mjs';
 
 const { bytes, count, seconds } = await source('units.ts');
 const page = await newPage();
-const to = Math.floor(Date.now() / 3600e3) * 3600e3;
+const to = stepStart(3600e3);
 const from = to - 3600e3;
 const times = (n, make) => Array.from({ length: n }, (_, i) => make(i));
 

@@ -1,7 +1,7 @@
 // What the page says when a load fails or a query is refused, and what the form of an alert says beside its rule.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { click, find, go, nano, newPage, open, push, shot, store } from './browser.mjs';
+import { click, find, go, nano, newPage, open, push, shot, stepStart, store } from './browser.mjs';
 
 const page = await newPage({
   timezoneId: 'Europe/Berlin',
@@ -11,7 +11,7 @@ const button = (name) => page.getByRole('button', { name, exact: true });
 const form = page.locator('.sidepanel');
 
 // A burst of four minutes lies between the windows of two steps of ten minutes.
-const burst = Math.floor(Date.now() / 600e3) * 600e3 - 3 * 3600e3;
+const burst = stepStart(600e3) - 3 * 3600e3;
 const range = { from: burst - 600e3, to: burst + 600e3 };
 await push(
   { service_name: 'kiosk' },

@@ -1,7 +1,7 @@
 // From "something is wrong" to the cause: faults are planted, and the page must show them. The store is empty at the beginning.
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { find, newPage, open, shot } from './browser.mjs';
+import { find, newPage, open, shot, stepStart } from './browser.mjs';
 import { faults, plant, shop } from './faults.mjs';
 
 const page = await newPage(), minute = 60e3, hour = 60 * minute;
@@ -44,7 +44,7 @@ test('the page marks the rise, and a click on the mark leads to the cause', asyn
 });
 
 test('other faults stand in the first three rows, too', async () => {
-  const from = Math.floor(Date.now() / minute) * minute - 20 * hour, quarter = from + 45 * minute;
+  const from = stepStart(minute) - 20 * hour, quarter = from + 45 * minute;
   for (const [name, [change, said]] of Object.entries(faults)) {
     const env = name.replace(' ', '-');
     await plant(env, 30000, from, change);

@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { click, find, nano, newPage, open, push, shot, store } from './browser.mjs';
+import { click, find, nano, newPage, open, push, shot, stepStart, store } from './browser.mjs';
 import { generator } from './random.mjs';
 
 const { below, one } = generator(Number(process.env.FIGURES_SEED ?? 1));
 const [minute, hour, day] = [60e3, 3600e3, 86400e3];
-const now = (Math.floor(Date.now() / day) - 1) * day + 3 * hour + 2 * minute + 17_345;
+const now = stepStart(day) - day + 3 * hour + 2 * minute + 17_345;
 // The clocks of this zone are 5:45 hours ahead, so its days begin within a step.
 const zone = 'Asia/Katmandu';
 const midnight = Math.floor(now / day) * day - 345 * minute;

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { look } from './axe.mjs';
-import { click, find, go, nano, newPage, open, push, shot, store } from './browser.mjs';
+import { click, find, go, nano, newPage, open, push, shot, stepStart, store } from './browser.mjs';
 
 const minute = 60e3;
-const now = Math.floor(Date.now() / minute) * minute - minute;
+const now = stepStart(minute) - minute;
 
 // write pushes a line every 5 seconds between two ages in minutes.
 function write(service_name, from, to, line) {

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { nano, newPage, open, push, shot } from './browser.mjs';
+import { nano, newPage, open, push, shot, stepStart } from './browser.mjs';
 
 const file = new URL('../../pkg/format/logline/testdata/requests.json', import.meta.url);
 const formats = Object.entries(JSON.parse(readFileSync(file)));
 // All lines of a service are in one step. The p95 of several steps would be marked as an estimate.
-const start = Math.floor((Date.now() - 1800e3) / 300e3) * 300e3 + 5e3;
+const start = stepStart(300e3, Date.now() - 1800e3) + 5e3;
 const entries = (line) => Array.from({ length: 20 }, (_, i) => [nano(start + i * 1e3), line(i)]);
 const write = (service_name, line) => push({ service_name }, entries(line));
 

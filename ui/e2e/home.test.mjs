@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { look } from './axe.mjs';
-import { nano, newPage, open, push, store } from './browser.mjs';
+import { nano, newPage, open, push, stepStart, store } from './browser.mjs';
 
 const minute = 60e3;
-const time = (hours, minutes = 0) => (Math.floor(Date.now() / 86400e3) - 1) * 86400e3 + (60 * hours + minutes) * minute;
+const time = (hours, minutes = 0) => stepStart(86400e3) - 86400e3 + (60 * hours + minutes) * minute;
 const [start, now] = [time(7), time(15, 2)];
 const between = (at, from, minutes) => at >= from && at < from + minutes * minute;
 

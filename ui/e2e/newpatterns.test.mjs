@@ -1,10 +1,10 @@
 // New patterns on the first page and in "What changed?". The store is empty at first.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { click, nano, newPage, open, push, shot } from './browser.mjs';
+import { click, nano, newPage, open, push, shot, stepStart } from './browser.mjs';
 
 const minute = 60e3;
-const end = Math.floor(Date.now() / minute) * minute - 10 * minute;
+const end = stepStart(minute) - 10 * minute;
 const start = end - 60 * minute;
 const range = `from=${start}&to=${end}`;
 

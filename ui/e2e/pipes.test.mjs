@@ -5,12 +5,12 @@ import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { look } from './axe.mjs';
-import { complete, find, nano, newPage, open, push } from './browser.mjs';
+import { complete, find, nano, newPage, open, push, stepStart } from './browser.mjs';
 import { source } from './source.mjs';
 
 const { count, seconds } = await source('units.ts');
 const page = await newPage({ permissions: ['clipboard-read', 'clipboard-write'] });
-const to = Math.floor(Date.now() / 60e3) * 60e3;
+const to = stepStart(60e3);
 const from = to - 3600e3;
 
 const requests = Array.from({ length: 2370 }, (_, i) => ({

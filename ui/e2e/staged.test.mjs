@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
 import { look } from './axe.mjs';
-import { complete, find, nano, newPage, open, push } from './browser.mjs';
+import { complete, find, nano, newPage, open, push, stepStart } from './browser.mjs';
 
 const page = await newPage({ timezoneId: 'Asia/Kolkata' });
 const day = 86400e3;
 // A line is logged every ten seconds. The 101st is exactly at midnight in the browser's zone.
-const midnight = Math.floor(Date.now() / day) * day - 5.5 * 3600e3;
+const midnight = stepStart(day) - 5.5 * 3600e3;
 const range = { from: midnight - 1000e3, to: midnight + 2000e3 };
 const printer = '{app="printer"} | pattern "<_> finished for <user> with <pages> pages"';
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
-import { click, find, nano, newPage, open, push, shot } from './browser.mjs';
+import { click, find, nano, newPage, open, push, shot, stepStart } from './browser.mjs';
 
 // PHONE=1 is for screenshots.
 const phone = process.env.PHONE ? { width: 390, height: 800 } : undefined;
 const page = await newPage({ viewport: phone ?? { width: 1280, height: 800 } });
-const at = Math.floor(Date.now() / 1e3) * 1e3 - 600e3;
+const at = stepStart(1e3) - 600e3;
 const button = (name) => page.getByRole('button', { name, exact: true });
 const rows = page.locator('.row code');
 const typed = () => new URLSearchParams(page.url().split('?')[1]).get('q');

@@ -1,8 +1,8 @@
 // A shop with a fault in it: from some time on, a cache is off, logins take long and orders fail.
-import { find, go, nano, newPage, open, push } from '../browser.mjs';
+import { find, go, nano, newPage, open, push, stepStart } from '../browser.mjs';
 
 export const minute = 60e3;
-export const end = Math.floor(Date.now() / minute) * minute, start = end - 120 * minute, fault = start + 80 * minute;
+export const end = stepStart(minute), start = end - 120 * minute, fault = start + 80 * minute;
 export const trace = 'bd704f172fe089cefe266c139405b0f1', shop = '{env="shop"}';
 
 const id = (i) => (i === 100 ? trace : `${'0123456789abcdef'[i % 16].repeat(28)}${String(i).padStart(4, '0')}`);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { find, go, nano, push } from '../browser.mjs';
+import { find, go, nano, push, stepStart } from '../browser.mjs';
 import { page } from './page.mjs';
 
-const now = Math.floor(Date.now() / 60e3) * 60e3 - 60e3;
+const now = stepStart(60e3) - 60e3;
 
 before(async () => {
   const levels = ['info', 'warn', 'info', 'error'];

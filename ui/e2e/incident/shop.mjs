@@ -1,10 +1,10 @@
 // Two hours of a shop whose services log in six ways. Forty minutes before the end, payments in one zone begin to fail.
 // The service cron writes in the first hour only.
 import assert from 'node:assert/strict';
-import { nano, push, store } from '../browser.mjs';
+import { nano, push, stepStart, store } from '../browser.mjs';
 
 export const minute = 60e3;
-export const end = Math.floor(Date.now() / (10 * minute)) * 10 * minute;
+export const end = stepStart(10 * minute);
 export const start = end - 120 * minute;
 export const fault = end - 40 * minute;
 export const checkoutLines = 7200;

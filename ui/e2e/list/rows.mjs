@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { look } from '../axe.mjs';
-import { find, go, nano, newPage, open, push } from '../browser.mjs';
+import { find, go, nano, newPage, open, push, stepStart } from '../browser.mjs';
 import { chained, java, python, traceId } from './stacks.mjs';
 
-const second = Math.floor(Date.now() / 1e3) * 1e3 - 60e3;
+const second = stepStart(1e3) - 60e3;
 const write = (service_name, ...lines) =>
   push(
     { env: 'rows', service_name },

@@ -1,11 +1,11 @@
 // Yesterday's lines of a shop, from 02:00 to 15:00 UTC, with a daily rhythm and noise. At 12:20 an export slows one
 // database replica for 35 minutes. At 14:05 a release of payments begins to fail, and the mailer stops.
 import assert from 'node:assert/strict';
-import { nano, push, store } from '../browser.mjs';
+import { nano, push, stepStart, store } from '../browser.mjs';
 import { generator } from '../random.mjs';
 
 const { random, below, one, logNormal, wait } = generator(7);
-const midnight = (Math.floor(Date.now() / 86400e3) - 1) * 86400e3;
+const midnight = stepStart(86400e3) - 86400e3;
 export const time = (hours, minutes = 0) => midnight + (60 * hours + minutes) * 60e3;
 export const [start, end] = [time(2), time(15)];
 export const slowdown = [time(12, 20), time(12, 55)];

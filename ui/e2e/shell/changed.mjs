@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { look } from '../axe.mjs';
-import { nano, newPage, open, push } from '../browser.mjs';
+import { nano, newPage, open, push, stepStart } from '../browser.mjs';
 import { changedStore, rows } from '../changedstore.mjs';
 
 const said = await changedStore(), page = await newPage();
-const hour = 3600e3, from = Math.floor(Date.now() / hour) * hour - 4 * hour;
+const hour = 3600e3, from = stepStart(hour) - 4 * hour;
 const panel = page.getByRole('region', { name: 'What changed?' });
 const show = async () => { await page.goto('about:blank'); await page.goto(`${said.url}/ui/#/explore?${new URLSearchParams({ q: '{app="x"}', changed: `${from}-${from + hour}` })}`); };
 const what = () => panel.locator('tbody .what code').allTextContents();
