@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/analysis/search"
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -98,7 +98,7 @@ func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) 
 	}
 	if req.Latency {
 		if err := r.addLatencies(ctx, names); err != nil {
-			querier.Warn(ctx, completeness.Remark, "Failed to load latencies: %s", err)
+			querier.Warn(ctx, warn.Remark, "Failed to load latencies: %s", err)
 		}
 	}
 

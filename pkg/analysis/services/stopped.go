@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/model"
+	"logstore/pkg/model/warn"
 	"logstore/pkg/querier"
 )
 
@@ -31,7 +31,7 @@ func (r *reader) findStopped(ctx context.Context, names []string) map[string]tim
 	})
 	// A tenant's limits may allow the range, but not a day.
 	if err != nil && !errors.Is(err, querier.ErrLimit) {
-		querier.Warn(ctx, completeness.Remark, "Failed to load the services that have stopped: %s", err)
+		querier.Warn(ctx, warn.Remark, "Failed to load the services that have stopped: %s", err)
 	}
 
 	stopped := map[string]time.Time{}

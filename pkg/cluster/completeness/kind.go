@@ -3,12 +3,7 @@ package completeness
 import (
 	"slices"
 	"strings"
-
-	"logstore/pkg/model/warn"
 )
-
-// Remark is warn.Remark.
-const Remark = warn.Remark
 
 // MissesLines reports whether a warning is of the kind warn.LinesMissing.
 func MissesLines(warning string) bool {
