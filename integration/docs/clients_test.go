@@ -27,7 +27,8 @@ func TestDaemonSet(t *testing.T) {
 			}
 		}
 	}
-	require.NoError(t, yaml.Unmarshal([]byte(checkoutFile(t, "deploy/shipper.yaml")), &set))
+	_, manifest, _ := strings.Cut(checkoutFile(t, "deploy/shipper.yaml"), "kind: DaemonSet\n")
+	require.NoError(t, yaml.Unmarshal([]byte(manifest), &set))
 	store, machine := harness.NewProcess(t, t.TempDir()), t.TempDir()
 	store.Start()
 	args := set.Spec.Template.Spec.Containers[0].Args
