@@ -23,7 +23,8 @@ func TestErrorsOfTheJournalAreCountedWithoutReadingLines(t *testing.T) {
 	stream, start := wire.PushStream{Labels: selector}, time.Now().Add(-time.Hour)
 	for i := range 20_000 {
 		line := fmt.Sprintf("%s order %x", []string{"ERROR cannot save", "saved", "sent", "paid"}[i%4], i*7919)
-		stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: start.UnixNano() + int64(i)*1e6, Line: []byte(line)})
+		entry := wire.PushEntry{Timestamp: start.UnixNano() + int64(i)*1e6, Line: []byte(line)}
+		stream.Entries = append(stream.Entries, entry)
 	}
 	require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
 	require.NoError(t, p.Stop(), p.Log())

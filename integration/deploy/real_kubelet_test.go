@@ -79,9 +79,16 @@ func TestRealKubelet(t *testing.T) {
 func deathsAreMarked(n node) {
 	n.run(`kubectl apply -f integration/deploy/testdata/workloads.yaml && kubectl rollout status deployment/web &&
 		kubectl rollout restart deployment/web && kubectl rollout status deployment/web`)
-	n.await("the old pod is gone", func() bool { return strings.Count(n.run("kubectl get pods -l app=web"), "web-") == 1 })
+	n.await("the old pod is gone", func() bool {
+		return strings.Count(n.run("kubectl get pods -l app=web"), "web-") == 1
+	})
 
-	want := map[string]string{"crash": "exit code 3", "hungry": "OOMKilled", "stuck": "liveness probe", "web": "0 errors"}
+	want := map[string]string{
+		"crash":  "exit code 3",
+		"hungry": "OOMKilled",
+		"stuck":  "liveness probe",
+		"web":    "0 errors",
+	}
 	var got map[string]string
 	defer func() { n.Log("the marks:", got) }()
 	n.await("each workload has its mark", func() bool {
@@ -124,7 +131,9 @@ func linesArriveOnce(n node) {
 
 	n.run(`kubectl -n logs scale statefulset/logs-logstore --replicas=0 &&
 		kubectl -n logs wait --for=delete pod/logs-logstore-0 --timeout=5m && kubectl exec count-0 -- touch /tmp/go`)
-	n.await("the log is rotated", func() bool { return strings.Contains(n.run("ls /var/log/pods/*count*/*"), "0.log.") })
+	n.await("the log is rotated", func() bool {
+		return strings.Contains(n.run("ls /var/log/pods/*count*/*"), "0.log.")
+	})
 	n.run("kubectl exec count-0 -- touch /tmp/end")
 	n.await("the shipper has opened the new file", func() bool {
 		return n.run(`ls -l /proc/[0-9]*/fd 2>/dev/null | grep -c 'count-0/0.log$' || true`) == "2\n" &&

@@ -28,7 +28,8 @@ func recordedCluster(t *testing.T) (url string, lastKill time.Time) {
 	lastKill = time.Now().UTC().Add(-2 * time.Minute).Truncate(time.Second)
 	shift := lastKill.Sub(time.Date(2027, 1, 10, 3, 22, 17, 0, time.UTC))
 	// The probe of the workload api is made to kill by a signal, and a healthy one to get a 503.
-	text := regexp.MustCompile(`(?m)^.*"name":"api-.*$`).ReplaceAllStringFunc(string(recorded), func(line string) string {
+	ofAPI := regexp.MustCompile(`(?m)^.*"name":"api-.*$`)
+	text := ofAPI.ReplaceAllStringFunc(string(recorded), func(line string) string {
 		return strings.ReplaceAll(line, `"exitCode":0`, `"exitCode":143`)
 	})
 	text = strings.ReplaceAll(text, "Startup probe failed: ", "Startup probe failed: with statuscode: 503, ")
@@ -60,9 +61,10 @@ func TestUIDeaths(t *testing.T) {
 		p := harness.NewProcess(t, t.TempDir(), fmt.Sprint("-validation.allow-structured-metadata=", allowsMetadata))
 		p.Start()
 		cluster, lastKill := recordedCluster(t)
+		const container = `namespace="bad", pod="cache-f95fc9645-lphxb", container="app", node="node"`
 		for labels, line := range map[string]string{
-			`{service_name="cache", namespace="bad", pod="cache-f95fc9645-lphxb", container="app", node="node"}`: "loading",
-			`{service_name="game", namespace="bad"}`: `level=error k8s_death=OOMKilled msg="only a text"`,
+			`{service_name="cache", ` + container + `}`: "loading",
+			`{service_name="game", namespace="bad"}`:    `level=error k8s_death=OOMKilled msg="only a text"`,
 		} {
 			entries := []wire.PushEntry{{Timestamp: lastKill.UnixNano() + 5e8, Line: []byte(line)}}
 			stream := wire.PushStream{Labels: labels, Entries: entries}
@@ -76,7 +78,8 @@ func TestUIDeaths(t *testing.T) {
 			"import 2 exit code 3", "thumbs 1 Evicted",
 		}
 		died := func(text string) []string {
-			return slices.Sorted(slices.Values(rowsOf(text, `(?m)^"?(\w+).* died (\d) times? \(last at [^)]*: (.*?)\)`)))
+			rows := rowsOf(text, `(?m)^"?(\w+).* died (\d) times? \(last at [^)]*: (.*?)\)`)
+			return slices.Sorted(slices.Values(rows))
 		}
 		harness.Eventually(t, time.Minute, "all deaths are marked", func() bool {
 			return slices.Equal(want, died(outputInUTC(t, "services", "-addr="+p.URL)))

@@ -12,7 +12,8 @@ import (
 func maskedBy(t *testing.T, regex, line string) string {
 	t.Helper()
 	var s Stream
-	s.Bind(searching(t, Rule{Action: Mask, Regex: &regex}, "*"), "fake", labels.FromStrings("app", "a"), 1, pushedMetadata{})
+	rules := searching(t, Rule{Action: Mask, Regex: &regex}, "*")
+	s.Bind(rules, "fake", labels.FromStrings("app", "a"), 1, pushedMetadata{})
 	defer s.Release()
 	entries := []wire.PushEntry{{Line: []byte(line)}}
 	s.Apply(entries, 0)
@@ -33,7 +34,7 @@ func TestAQuoteInAPasswordEndsNoMask(t *testing.T) {
 }
 
 func TestAWrappedErrorIsNotDroppedByAnInnerField(t *testing.T) {
-	for line, want := range map[string]bool{"ERROR backup failed status=1 ": false, "INFO backup done status=0 ": true} {
+	for line, want := range map[string]bool{"ERROR failed status=1 ": false, "INFO done status=0 ": true} {
 		e := wire.PushEntry{Line: []byte(`{"log":"` + line + secret + `\n","stream":"stdout"}`)}
 		dropped, masked := outcome(t, "status<400", map[string]string{}, e)
 		assert.Equal(t, [2]bool{want, true}, [2]bool{dropped, masked}, line)

@@ -65,8 +65,9 @@ func withReason(match labels.MatchType, expr string) refinement {
 
 // countDeaths counts the deaths of some services, and reads the last one of each.
 func (r *reader) countDeaths(ctx context.Context, names []string) error {
-	err := r.countInto(ctx, names, withReason(labels.MatchNotEqual, ""), func(s *Service) *[]int64 { return &s.deaths.all })
-	died := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return Total(r.byName[name].deaths.all) == 0 })
+	all := func(s *Service) *[]int64 { return &s.deaths.all }
+	err := r.countInto(ctx, names, withReason(labels.MatchNotEqual, ""), all)
+	died := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return Total(*all(r.byName[name])) == 0 })
 	if err != nil || len(died) == 0 {
 		return err
 	}

@@ -22,7 +22,7 @@ import (
 const (
 	// accountDirectory has the credentials of a pod.
 	accountDirectory = "/var/run/secrets/kubernetes.io/serviceaccount/"
-	// watchTime is how long the API server is asked to keep a watch. One that lasts much longer has lost its connection.
+	// watchTime is how long the API server is asked to keep a watch. A much longer one has lost its connection.
 	watchTime = 2 * time.Minute
 	// maxAge is the age beyond which a line is skipped. A pod shows its last death for as long as it exists.
 	maxAge = 24 * time.Hour

@@ -61,7 +61,7 @@ func TestWatcherPagesResumesAndListsAgain(t *testing.T) {
 		}
 		server := &answers{bodies: []string{
 			"status 503",
-			`{"metadata": {"continue": "next"}, "items": [` + event("1", 25*time.Hour) + "," + event("2", time.Hour) + "]}",
+			`{"metadata": {"continue": "next"}, "items": [` + event("1", 25*time.Hour) + "," + event("2", 0) + "]}",
 			`{"metadata": {"resourceVersion": "3"}, "items": [` + event("3", 0) + "]}",
 			`{"type": "ADDED", "object": ` + event("4", 0) + `} {"type": "ADDED", "object": {"meta`,
 			"status 403",

@@ -11,9 +11,9 @@ import (
 	"logstore/internal/atomicfile"
 )
 
-// A deleted file lasts only while it is open. So a Follower that ends copies the unread rest of such files, and the next
-// one finds each content in its copy, as it does after a rotation. A copy has the offsets of its original: the part
-// that was read is a hole, except for the beginning, in which the format is detected.
+// A deleted file lasts only while it is open. So a Follower that ends copies the unread rest of such files, and the
+// next one finds each content in its copy, as it does after a rotation. A copy has the offsets of its original: the
+// part that was read is a hole, except for the beginning, in which the format is detected.
 
 // unread returns the bytes of a content that are still to be read, or all bytes of a compressed one.
 func (t *followed) unread() int64 {
@@ -84,7 +84,8 @@ func (f *Follower) copyRest(t *followed, dir string, room int64) (copied int64, 
 	_, headErr := io.Copy(file, io.NewSectionReader(t.file, 0, head))
 	_, restErr := io.Copy(io.NewOffsetWriter(file, from), io.NewSectionReader(t.file, from, rest))
 	// Years and days that the lines lack are inferred from the time of the last change.
-	err = errors.Join(headErr, restErr, os.Chtimes(file.Name(), t.changed, t.changed), file.Sync(), atomicfile.SyncDir(dir))
+	timeErr := os.Chtimes(file.Name(), t.changed, t.changed)
+	err = errors.Join(headErr, restErr, timeErr, file.Sync(), atomicfile.SyncDir(dir))
 	info, statErr := file.Stat()
 	var content fingerprint
 	if err = errors.Join(err, statErr); err == nil {

@@ -9,7 +9,7 @@ import (
 
 func TestTracesInAPipe(t *testing.T) {
 	const (
-		python = "Traceback (most recent call last):\n  File \"/app/a.py\", line 13, in save\n    pay()\nTimeoutError: late"
+		python = "Traceback (most recent call last):\n  File \"a.py\", line 3, in save\n    pay()\nTimeoutError: late"
 		java   = "java.io.IOException: Broken pipe\n\tat com.example.Shop.save(Shop.java:7)"
 		frames = "    at pay (/app/pay.js:3:9)\n    at main (/app/main.js:7:1)"
 		chain  = "\n\nDuring handling of the above exception, another exception occurred:\n\n"

@@ -67,7 +67,11 @@ func (p *pushFlags) itemOf(line kube.Line) pushItem {
 	for _, pairs := range []map[string]string{line.Labels, line.Metadata} {
 		maps.DeleteFunc(pairs, func(_, value string) bool { return value == "" })
 	}
-	entry := wire.PushEntry{Timestamp: line.Time.UnixNano(), Line: []byte(line.Text), Metadata: metadataOf(line.Metadata)}
+	entry := wire.PushEntry{
+		Timestamp: line.Time.UnixNano(),
+		Line:      []byte(line.Text),
+		Metadata:  metadataOf(line.Metadata),
+	}
 	return pushItem{labels: client.FormatLabels(line.Labels), entry: entry}
 }
 

@@ -2,6 +2,7 @@ package pushtool
 
 import (
 	"flag"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -19,7 +20,7 @@ func TestAFollowerRepeatsNoLineOfAPushWithItsArguments(t *testing.T) {
 		const same = "1999-12-31 23:00:00 INFO ready\n"
 		var unordered strings.Builder
 		for i := range 40 {
-			unordered.WriteString(time.Date(1999, 12, 31, 23, 1, i%20, 0, time.UTC).Format(time.DateTime) + " INFO tick\n")
+			fmt.Fprintf(&unordered, "1999-12-31 23:01:%02d INFO tick\n", i%20)
 		}
 		s.write("a.log.1", "1999-12-31 22:00:00 INFO old\n"+same)
 		s.write("a.log", same+same+unordered.String())
