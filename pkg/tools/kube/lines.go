@@ -81,12 +81,12 @@ type containerStatus struct {
 	Last  containerState `json:"lastState"`
 }
 
-// containerState has the zero value unless the container has ended.
+// containerState has the zero value unless the container has ended. Its message is left out: it may quote the
+// container's output, which would pass the exclusions, masks and drop rules for that output.
 type containerState struct {
 	Terminated struct {
 		ExitCode int       `json:"exitCode"`
 		Reason   string    `json:"reason"`
-		Message  string    `json:"message"`
 		Finished time.Time `json:"finishedAt"`
 	} `json:"terminated"`
 }
@@ -104,9 +104,6 @@ func linesOfPod(pod *object) (lines []Line) {
 		meta := &pod.Metadata
 		c := Container{meta.Namespace, meta.Name, cmp.Or(meta.Annotations.StaticUID, meta.UID), name}
 		message := fmt.Sprintf("Container %s ended with exit code %d (%s)", name, end.ExitCode, end.Reason)
-		if end.Message != "" {
-			message += ": " + end.Message
-		}
 		lines = append(lines, newLine(c.Labels(pod.Spec.Node), end.Finished, "level=error", message, death))
 	}
 

@@ -75,6 +75,13 @@ func TestWhichEndsAreDeaths(t *testing.T) {
 	}
 }
 
+func TestADeathQuotesNoOutput(t *testing.T) {
+	var pod object
+	require.NoError(t, json.Unmarshal([]byte(`{"status": {"containerStatuses": [{"name": "app", "state":
+		{"terminated": {"exitCode": 1, "reason": "Error", "message": "root token: hunter2"}}}]}}`), &pod))
+	require.Equal(t, `level=error msg="Container app ended with exit code 1 (Error)"`, linesOfPod(&pod)[0].Text)
+}
+
 func TestADrainIsNoEviction(t *testing.T) {
 	require.Empty(t, linesOfEvent(&object{Type: "Normal", Reason: "Evicted", Message: "Evicted pod: Underutilized"}))
 }
