@@ -54,11 +54,15 @@ func recordedCluster(t *testing.T) (url string, lastKill time.Time) {
 }
 
 // TestUIDeaths follows the deaths of a cluster to the command, the tool for agents and the page, also through a store
-// that takes no metadata.
+// that takes no metadata and no long windows.
 func TestUIDeaths(t *testing.T) {
 	t.Parallel()
 	for _, allowsMetadata := range []bool{false, true} {
-		p := harness.NewProcess(t, t.TempDir(), fmt.Sprint("-validation.allow-structured-metadata=", allowsMetadata))
+		flags := []string{"-validation.allow-structured-metadata=false", "-querier.max-query-range=1h"}
+		if allowsMetadata {
+			flags = nil
+		}
+		p := harness.NewProcess(t, t.TempDir(), flags...)
 		p.Start()
 		cluster, lastKill := recordedCluster(t)
 		const container = `namespace="bad", pod="cache-f95fc9645-lphxb", container="app", node="node"`
@@ -93,7 +97,7 @@ func TestUIDeaths(t *testing.T) {
 
 		agent, err := client.New(client.Config{Address: p.URL})
 		require.NoError(t, err)
-		text, _, err = agent.CallTool(t.Context(), "overview", []byte("{}"))
+		text, _, err = agent.CallTool(t.Context(), "overview", []byte(`{"start": "30m"}`))
 		require.NoError(t, err)
 		require.Equal(t, want, died(text), text)
 		pageTests(t, "deaths.test.mjs", "UI_URL="+p.URL)

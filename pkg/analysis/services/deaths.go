@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
 // The command push -kubernetes-events reports the death of a container in a line with the metadata DeathName, whose
@@ -63,15 +65,32 @@ func withReason(match labels.MatchType, expr string) refinement {
 	}
 }
 
+// findDied returns those of some services that have a death in the range. Most often there is none, and one instant
+// query costs a quarter of the queries for all steps.
+func (r *reader) findDied(ctx context.Context, names []string) (died []string, err error) {
+	lines := withReason(labels.MatchNotEqual, "")(r.selector(names))
+	res, err := r.querier.Query(ctx, engine.CountRequest(lines, r.lookupRange(0), r.label))
+	if errors.Is(err, querier.ErrLimit) { // The limits may allow a step, but not the range as one window.
+		return names, nil
+	}
+	querier.PassOn(ctx, res.Warnings)
+	found, _ := res.Value.(engine.Vector)
+	for _, series := range found {
+		if name := series.Labels.Get(r.label); r.byName[name] != nil {
+			died = append(died, name)
+		}
+	}
+	return slices.Sorted(slices.Values(died)), err
+}
+
 // countDeaths counts the deaths of some services, and reads the last one of each.
 func (r *reader) countDeaths(ctx context.Context, names []string) error {
-	all := func(s *Service) *[]int64 { return &s.deaths.all }
-	err := r.countInto(ctx, names, withReason(labels.MatchNotEqual, ""), all)
-	died := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return Total(*all(r.byName[name])) == 0 })
+	died, err := r.findDied(ctx, names)
 	if err != nil || len(died) == 0 {
 		return err
 	}
 	for expr, list := range map[string]func(*Service) *[]int64{
+		".+":          func(s *Service) *[]int64 { return &s.deaths.all },
 		killReasons:   func(s *Service) *[]int64 { return &s.deaths.kills },
 		signalReasons: func(s *Service) *[]int64 { return &s.deaths.signals },
 	} {
@@ -83,7 +102,9 @@ func (r *reader) countDeaths(ctx context.Context, names []string) error {
 	var lookups errgroup.Group
 	lookups.SetLimit(concurrentLookups)
 	for _, name := range died {
-		lookups.Go(func() error { return r.readLastDeath(ctx, r.byName[name]) })
+		if s := r.byName[name]; Total(s.deaths.all) > 0 {
+			lookups.Go(func() error { return r.readLastDeath(ctx, s) })
+		}
 	}
 	return lookups.Wait()
 }
