@@ -20,6 +20,9 @@ func (p *parser) readBracket(i int) int {
 	timed := p.readTimeInBracket(&from, to)
 	if p.level == NoLevel && !(w.pairs && w.text) && (w.words == 0 || !p.time.empty()) && from < to {
 		if p.level = p.levelInBracket(from, to); p.level != NoLevel {
+			if w.pairs {
+				return stop // as in commitLevel
+			}
 			return p.commit(end)
 		}
 	}

@@ -26,6 +26,12 @@ func TestALevelMayFollowPairs(t *testing.T) {
 	}
 }
 
+func TestPairsBeforeTheLevelStayInTheMessage(t *testing.T) {
+	for _, message := range []string{"class=PayJob INFO: fail", "request_id=GBx1 [info] sent"} {
+		assert.Equal(t, message, string(Parse([]byte("03:00:33.211 "+message)).Message))
+	}
+}
+
 func TestAClassAfterTheTimeIsAnErrorWithAFrame(t *testing.T) {
 	const frame = "\n\tapp.rb:8:in `block in <class:App>'"
 	for line, want := range map[string]Level{

@@ -46,7 +46,9 @@ func (p *parser) readLevel(i int) int {
 
 // commitLevel extends the header by a level whose name ends at end. Color codes may lie between end and after.
 func (p *parser) commitLevel(level Level, end, after int) int {
-	p.level, p.closed = level, p.closed || p.pending.pairs // Pairs have named the source.
+	if p.level = level; p.pending.pairs {
+		return stop // The pairs stay in the message, since patterns tell jobs apart by them.
+	}
 	if wideAt(p.line, after) == ':' {
 		return p.commit(after + wideLen)
 	}
@@ -97,7 +99,9 @@ func (p *parser) isLevelField(word []byte, kind spelling, capitals bool, after i
 		delimited = true
 	}
 	switch {
-	case w.pairs && (w.text || !capitals):
+	case w.pairs && hasPrefixAt(p.line, after, postgresColon):
+		return false // readPostgresLevel takes the pairs into the header.
+	case w.pairs && (w.text || !capitals || IsMethod(word) && at(p.line, after+1) == '/'):
 		return false
 	case kind == ordinaryWord:
 		return capitals && delimited
