@@ -8,7 +8,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/net/idna"
 	"golang.org/x/net/publicsuffix"
 
 	"logstore/internal/cpupool"
@@ -60,7 +59,7 @@ func (m addressMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 		sent := line[max(0, start-neighbourBytes):start]
 		before, _ := dec.Decode(sent)
 		if m.isInURL { // A URL has the address as a value of its own, so mary.ann%40 is not ann's.
-			before = bytes.TrimRight(before, "._-")
+			before = bytes.TrimRight(before, "._-+'")
 		}
 		if previous, _ := utf8.DecodeLastRune(before); !lengthens(previous) || endsInCode.Match(sent) {
 			return true
@@ -69,8 +68,15 @@ func (m addressMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 	return false
 }
 
-// privateDomains end the domains of networks and of examples, but are in no public list.
-var privateDomains = []string{"local", "internal", "lan", "corp", "localdomain", "example", "test", "invalid"}
+var (
+	// commonDomains end domains, those of private networks too. The other long top-level domains are words such as pub,
+	// name and zip, which after an address rather end the name of a file or a key.
+	commonDomains = []string{
+		"com", "net", "org", "edu", "gov", "local", "internal", "lan", "corp", "localdomain", "example", "test", "invalid",
+	}
+	// fileEndings are the domains of countries for which the same holds.
+	fileEndings = []string{"id", "md", "py", "sh"}
+)
 
 // continuesDomain reports whether a text begins with more of a domain, as ".uk" does. ".csv" does not: files and keys
 // are named after addresses, and an erasure must take their lines.
@@ -82,9 +88,9 @@ func continuesDomain(text []byte) bool {
 		text = text[:end]
 	}
 	_, label, _ := bytes.CutLast(bytes.TrimRight(text, ".-"), []byte("."))
-	last, _ := idna.ToASCII(strings.ToLower(string(label))) // A label without that form is in no list.
+	last := strings.ToLower(string(label))
 	_, isPublic := publicsuffix.PublicSuffix("a.com." + last)
-	return isPublic && last != "zip" || slices.Contains(privateDomains, last)
+	return isPublic && len(last) == 2 && !slices.Contains(fileEndings, last) || slices.Contains(commonDomains, last)
 }
 
 // lengthens reports whether a character is a digit or a letter of an address. Scripts that put no spaces between words

@@ -40,7 +40,7 @@ func hasWholeAddress(text, address string) bool {
 			}
 			before := asShown(text[:at])
 			if spelling != address {
-				before = strings.TrimRight(before, "._-")
+				before = strings.TrimRight(before, "._-+'")
 			}
 			if !endsInLetter.MatchString(before) && !beginsWithLetter.MatchString(after) {
 				return true
