@@ -41,11 +41,24 @@ func TestAWrappedErrorIsNotDroppedByAnInnerField(t *testing.T) {
 	}
 }
 
-func TestAnInnerFieldCostsNoLabel(t *testing.T) {
-	var s Stream
-	rule := Rule{Action: Label, Labels: map[string]string{"retention": "long"}}
-	s.Bind(searching(t, rule, "host:pay-1 level>=error"), "fake", labels.FromStrings("app", "a"), 1, pushedMetadata{})
-	defer s.Release()
-	s.Apply([]wire.PushEntry{{Line: []byte(`{"host":"pay-1","message":"ERROR no answer host=db-1"}`)}}, 0)
-	assert.NotEmpty(t, s.labelled)
+func TestLabelsOfAWrappedError(t *testing.T) {
+	const failed = `"message":"ERROR no answer host=db-1 status=1 duration_ms=3"}`
+	for _, c := range []struct {
+		search, host, line string
+		want               bool
+	}{
+		{"host:pay-1 level>=error", "", `{"host":"pay-1",` + failed, true},
+		{"host:pay-1 level>=error", "pay-1", `{` + failed, true},
+		{"host:db-1", "", `{` + failed, true},
+		{"status<400", "", `{` + failed, false},
+		{"duration<100ms", "", `{` + failed, false},
+		{"status<400", "", `{"message":"INFO done status=200"}`, true},
+	} {
+		var s Stream
+		rules := searching(t, Rule{Action: Label, Labels: map[string]string{"retention": "other"}}, c.search)
+		s.Bind(rules, "fake", labels.FromStrings("app", "a", "host", c.host).WithoutEmpty(), 1, pushedMetadata{})
+		s.Apply([]wire.PushEntry{{Line: []byte(c.line)}}, 0)
+		assert.Equal(t, c.want, len(s.labelled) > 0, c)
+		s.Release()
+	}
 }

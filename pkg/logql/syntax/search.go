@@ -50,8 +50,8 @@ type Search struct {
 	// InRule makes a term neither true nor false if a label or metadata hides a field that gives another answer. An
 	// entry that stays undecided matches, unless Strict is set. It is for ingest rules, and has no syntax.
 	InRule bool
-	// Labels lets the fields of a wrapper hide those of its line in a rule, too. It is for rules that set a label, for
-	// which doubt has a price either way: an error without its label may expire early.
+	// Labels lets a wrapped line's field be hidden in a rule, too. It is for rules that set a label, for which doubt
+	// has a price either way: an error may expire early with a label, or without it.
 	Labels bool
 }
 
