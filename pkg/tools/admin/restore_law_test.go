@@ -129,18 +129,18 @@ func TestRestoreOfOverlappingRequests(t *testing.T) {
 	require.Equal(t, "bob 2,bob 3,nobody 2,nobody 3", e.shownAfter(first))
 }
 
-func TestCancellationOutlastsTheLossOfAFewLines(t *testing.T) {
+func TestCancellationOutlastsANarrowerRequest(t *testing.T) {
 	e := newErasures(t, "ann", "bob", "cid")
 	e.ask("ann|bob|cid")
 	first := e.snapshot()
 	e.remove("ann|bob|cid")
-	e.ask("ann")
+	e.ask("ann|bob")
 	e.process()
 	e.snapshot()
-	require.Contains(t, e.shownAfter(first), "bob 2,bob 3,cid 2,cid 3")
+	require.Contains(t, e.shownAfter(first), "cid 2,cid 3")
 }
 
-func TestRequestStaysWithoutMostOfItsLines(t *testing.T) {
+func TestRequestStaysAfterALossOfItsLines(t *testing.T) {
 	e := newErasures(t, "ann")
 	e.ask("ann")
 	e.ask("eve")
@@ -148,7 +148,7 @@ func TestRequestStaysWithoutMostOfItsLines(t *testing.T) {
 	e.remove("ann")
 	e.remove("eve")
 	e.dropIndex(3)
-	e.snapshot()
+	e.backup(cli.ExitFindings, e.file, "-keep=99")
 	output := e.run(cli.ExitOK, "restore", "-config.file="+e.config("new"), "-from.config.file="+e.config("backup"),
 		"-snapshot="+first)
 	require.Equal(t, 2, strings.Count(output, "It stays"), output)

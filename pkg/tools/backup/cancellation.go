@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"logstore/pkg/deletes"
@@ -19,47 +18,26 @@ type cancellations struct {
 	*restoreRun
 	// restored is the name of the snapshot.
 	restored string
-	// staying has the filters of its pending requests that are not known to be cancelled, by the keys of the requests.
-	staying map[string][]*deletes.Filter
+	// filters has the filters of its pending requests, by the keys of the requests.
+	filters map[string][]*deletes.Filter
 }
 
-// prove reports whether a later snapshot has most of the lines that a request selects in the restored one. A request
-// that was carried out leaves none, although a repeated push may bring a few back. One that was cancelled leaves all,
-// except those that retention or another request has taken. Lines that another request goes on hiding do not count.
-func (c *cancellations) prove(ctx context.Context, key, later string) (bool, error) {
-	own := c.staying[key]
+// prove reports whether a later snapshot has a line that a request selects in the restored one. A request that was
+// carried out leaves none, while retention and other requests may take any number from one that was cancelled.
+// A store that has lost lines may have lost the request with them, so with hasLost it must have all of the lines.
+func (c *cancellations) prove(ctx context.Context, key, later string, hasLost bool) (bool, error) {
+	own := c.filters[key]
 	before, err := c.chunksOf(ctx, c.restored, own)
 	after, errLater := c.chunksOf(ctx, later, own)
 	if err := errors.Join(err, errLater); err != nil {
 		return false, err
 	}
-	visible := before
-	visible.Deletions = before.Overlapping(func(tenant string) (others []*deletes.Filter) {
-		for other, filters := range c.staying {
-			if other != key && strings.HasPrefix(other, tenant+":") {
-				others = append(others, filters...)
-			}
-		}
-		return others
-	})
-	gone := before.Without(after)
-	gone.Deletions = visible.Deletions
-
-	missing, err := c.countLines(ctx, own, gone, after)
-	if err != nil {
+	missing, err := c.countLines(ctx, own, before.Without(after), after)
+	if err != nil || hasLost && missing > 0 {
 		return false, err
 	}
-	counted := []fsck.ChunkSet{visible}
-	if missing == 0 { // One line is enough then, also if another request hides it: both may have been cancelled.
-		counted = []fsck.ChunkSet{before, after}
-	}
-	for _, chunks := range counted {
-		if all, err := c.countLines(ctx, own, chunks, fsck.ChunkSet{}); err != nil || all <= 2*missing {
-			return false, err
-		}
-	}
-	delete(c.staying, key)
-	return true, nil
+	all, err := c.countLines(ctx, own, before, fsck.ChunkSet{})
+	return err == nil && all > missing, err
 }
 
 // chunksOf returns the chunks of a snapshot that have the tenant and the time of some filters.

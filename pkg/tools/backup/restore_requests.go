@@ -54,12 +54,12 @@ func (r *restoreRun) reviewRequests(ctx context.Context, restored string, later 
 		return err
 	}
 	review := RequestReview{Pending: []ReviewedRequest{}, Cancelled: []ReviewedRequest{}, Later: []ReviewedRequest{}}
-	proof := cancellations{restoreRun: r, restored: restored, staying: map[string][]*deletes.Filter{}}
+	proof := cancellations{restoreRun: r, restored: restored, filters: map[string][]*deletes.Filter{}}
 	for i := range requests {
 		if requests[i].Status() != deletes.Processed {
 			request := reviewed(&requests[i])
 			review.Pending = append(review.Pending, request)
-			proof.staying[request.key()] = r.To.Requests.FiltersOf(&requests[i])
+			proof.filters[request.key()] = r.To.Requests.FiltersOf(&requests[i])
 		}
 	}
 
@@ -90,9 +90,12 @@ func (r *restoreRun) reviewRequests(ctx context.Context, restored string, later 
 				}
 			}
 		}
+		hasLost := slices.ContainsFunc(snap.Lost, func(lost snapshot.LostDay) bool {
+			return lost.Snapshot == restored || slices.Contains(later, lost.Snapshot)
+		})
 		review.Pending = slices.DeleteFunc(review.Pending, func(request ReviewedRequest) (isCancelled bool) {
 			if _, ok := snap.State[fsck.DeletesKind][request.key()]; !ok && !wasProcessed[request.key()] && err == nil {
-				isCancelled, err = proof.prove(ctx, request.key(), name)
+				isCancelled, err = proof.prove(ctx, request.key(), name, hasLost)
 			}
 			if isCancelled {
 				review.Cancelled = append(review.Cancelled, request)
