@@ -2,8 +2,7 @@ package logfile
 
 import (
 	"bytes"
-	"errors"
-	"io"
+	"regexp"
 
 	"logstore/pkg/format/logline"
 )
@@ -174,48 +173,41 @@ func hasHeader(line []byte) bool {
 // nextRawOrCrash is nextRaw, but returns all lines of a crash report together, and a warning or an error together with
 // the trace that has arrived with it. No other line waits for the next one.
 func (r *Reader) nextRawOrCrash() (Entry, error) {
-	if e, ok := r.flush(); ok {
-		return e, nil
-	}
 	e, err := r.nextRaw()
 	if err != nil {
 		return e, err
 	}
-	if crash := newReport(e.Text, logline.ReportLineOf(e.Text)); crash.begun {
+	crash := newReport(e.Text, logline.ReportLineOf(e.Text))
+	if !crash.begun && r.precedesOwnTrace(e.Text) {
+		first, _ := r.lines.next() // The line is buffered.
+		e.Text, e.End = append(append(e.Text, '\n'), first...), r.lines.offset
+		crash = report{begun: true, own: true, awaitsException: hasPrefix(first, "Traceback ")}
+	}
+	if crash.begun {
 		r.readReport(&e, crash)
-		return e, nil
-	}
-	if !r.precedesOwnTrace(e.Text) {
-		return e, nil
-	}
-
-	trace, _ := r.nextRaw() // The line is buffered.
-	r.readReport(&trace, report{begun: true, awaitsException: hasPrefix(trace.Text, "Traceback ")})
-	// A trace after which the output ends may be the program's crash, which a warning would hide.
-	mayBeCrash := errors.Is(r.lines.err, io.EOF) && r.lines.at == r.lines.end && levelOfEntry(e.Text) == logline.Warn
-	if mayBeCrash || len(e.Text)+1+len(trace.Text) > r.opts.MaxText {
-		r.complete = append(r.complete, trace)
-	} else {
-		e.Text, e.End = append(append(e.Text, '\n'), trace.Text...), trace.End
 	}
 	return e, nil
 }
 
+// outermostFrame matches the first frame of each exception that ends a program of Python.
+var outermostFrame = regexp.MustCompile(`, in (<module>|_run_module_as_main)\r?$`)
+
 // precedesOwnTrace reports whether a line is a warning or an error, and a trace follows in what has been read. A logger
-// of JSON has its traces within its objects.
+// of JSON has its traces within its objects. A warning takes no trace that may be the program's crash.
 func (r *Reader) precedesOwnTrace(line []byte) bool {
 	next, rest, isBuffered := bytes.Cut(r.lines.buf[r.lines.at:r.lines.end], []byte{'\n'})
-	if !isBuffered || hasPrefix(line, "{") {
+	if !isBuffered || hasPrefix(line, "{") || len(line)+len(next) >= r.opts.MaxText {
 		return false
 	}
 	kind := logline.ReportLineOf(next)
-	second, _, _ := bytes.Cut(rest, []byte{'\n'})
+	second, _, hasSecond := bytes.Cut(rest, []byte{'\n'})
 	if kind != logline.Traceback && !logline.IsFrame(next) &&
 		(!isClass(kind) || !hasQualifiedClass(next) && !logline.IsFrame(second)) {
 		return false
 	}
 	level := levelOfEntry(line)
-	return !logline.IsFrame(line) && (level == logline.Warn || level.IsError())
+	mayBeCrash := kind == logline.Traceback && (!hasSecond || outermostFrame.Match(second))
+	return !logline.IsFrame(line) && (level == logline.Warn && !mayBeCrash || level.IsError())
 }
 
 // readReport adds the lines that continue a report to the entry of its first line.

@@ -82,11 +82,11 @@ func (w *zoneWatch) look(size int64) {
 }
 
 // datedName matches the date in names such as app-2025-03-14.log, with a time of day or a count after it.
-var datedName = regexp.MustCompile(`[._-]` + rotationDate + `([_T-]\d\d(-?\d\d){0,2})?([._-]\d{1,3})?(\.[A-Za-z]+)$`)
+var datedName = regexp.MustCompile(`[._-]` + rotationDate + `([_T-]?\d\d){0,3}([._-]\d{1,3})?(\.[A-Za-z]+)$`)
 
 // zoneKeyOf returns the key of a log in Follower.zones. The files of several days share it. Files that differ in
 // another number, such as 10.0.0.1.log and 10.0.0.2.log, may be of several senders.
-func zoneKeyOf(log string) string { return datedName.ReplaceAllString(log, "$6") }
+func zoneKeyOf(log string) string { return datedName.ReplaceAllString(log, "$5") }
 
 func (t *followed) zoneKey() string {
 	if t.watch.key == "" {

@@ -13,8 +13,8 @@ import (
 // dockerPartSize is the size at which Docker cuts a line.
 const dockerPartSize = 16 << 10
 
-// maxPartsSize bounds a container's line, since a program may never end one. Whether the store takes a line below that
-// size is left to the store: package pushtool cuts what it refuses.
+// maxPartsSize bounds a container's line, since a program may never end one. Package pushtool cuts a line to
+// what the store takes.
 const maxPartsSize = 4 << 20
 
 // partialLines are the beginnings of lines that a container runtime has cut, at most one for each of the container's

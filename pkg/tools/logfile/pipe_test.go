@@ -23,8 +23,8 @@ func TestTracesInAPipe(t *testing.T) {
 		{"INFO started", python, "INFO paid"},
 		{"WARNING will retry", "Error: no such file", "INFO paid"},
 		{`{"level":"warn"}`, python, "INFO paid"},
-		// The program may have died of the last trace.
-		{"WARNING no settings", python},
+		{"WARNING will retry\n" + python},
+		{"WARNING no settings", strings.Replace(python, "in save", "in <module>", 1), "INFO started again"},
 		{"WARNING will retry\n" + python, python},
 	} {
 		assert.Equal(t, entries, textsOf(t, strings.Join(entries, "\n")+"\n", Options{Raw: true, JoinCrashes: true}))
