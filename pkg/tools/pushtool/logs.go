@@ -60,6 +60,7 @@ func (c *logConverter) convert(e logfile.Entry) (pushItem, error) {
 	}
 	out := pushItem{labels: c.labels, end: e.End, entry: wire.PushEntry{Timestamp: e.Time, Line: e.Text, Metadata: c.metadata}}
 	if len(e.Metadata) > 0 {
+		out.isTooLong = len(e.Text) > maxContainerLine && e.Metadata[0].Name == "stream"
 		out.entry.Metadata = append(e.Metadata[:len(e.Metadata):len(e.Metadata)], c.metadata...)
 	}
 	if e.Time == 0 {

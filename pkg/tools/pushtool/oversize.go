@@ -2,7 +2,6 @@ package pushtool
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -21,8 +20,21 @@ import (
 // is sent again in parts, which are cut at line ends. A single line that is too long stays refused, unless it is of
 // a container or of the journal: there it may consist of several parts, each of which the store would have taken.
 
-// sizeBehindProxy is the size to which such a line is cut if a proxy has refused it. It is below the store's default.
-const sizeBehindProxy = 240 << 10
+// maxContainerLine is the default limit of the store. A longer line of a container is cut before it is sent, since a
+// store that truncates lines would drop its end without a refusal.
+const maxContainerLine = 256 << 10
+
+// inParts returns the parts of an item that is too long. Only the last part has the position in the file.
+func (p *pusher) inParts(item pushItem) []pushItem {
+	whole := wire.PushStream{Labels: item.labels, Entries: []wire.PushEntry{item.entry}}
+	_, parts := p.cutOversize(whole, maxContainerLine, true)
+	items := make([]pushItem, len(parts.Entries))
+	for i, part := range parts.Entries {
+		items[i] = pushItem{labels: item.labels, entry: part}
+	}
+	items[len(items)-1].file, items[len(items)-1].end = item.file, item.end
+	return items
+}
 
 // partIdentity is what the store tells the parts apart by.
 type partIdentity struct {
@@ -54,11 +66,9 @@ func (p *pusher) cutOversize(stream wire.PushStream, limit int, ofJournal bool) 
 	}
 	others.Labels, parts.Labels = stream.Labels, stream.Labels
 	for i, e := range stream.Entries {
-		maxLine := math.MaxInt
-		if ofJournal || slices.ContainsFunc(e.Metadata, isOfContainer) {
-			maxLine = max(utf8.UTFMax, cmp.Or(limit, sizeBehindProxy))
-		}
-		canBeCut := len(e.Line) > maxLine || bytes.IndexByte(bytes.Trim(e.Line, "\n"), '\n') >= 0
+		mayHaveParts := ofJournal || slices.ContainsFunc(e.Metadata, isContainer)
+		cutsLines := mayHaveParts && limit >= utf8.UTFMax
+		canBeCut := cutsLines || bytes.IndexByte(bytes.Trim(e.Line, "\n"), '\n') >= 0
 		if len(e.Line) <= limit || !canBeCut {
 			others.Entries = append(others.Entries, e)
 			continue
@@ -69,7 +79,7 @@ func (p *pusher) cutOversize(stream wire.PushStream, limit int, ofJournal bool) 
 			next = stream.Entries[i+1].Timestamp
 		}
 		for rest := e.Line; len(rest) > 0; {
-			e.Line, rest = cutAtLineEnd(rest, limit, maxLine)
+			e.Line, rest = cutAtLineEnd(rest, limit, cutsLines)
 			part := partIdentity{labels: stream.Labels, time: e.Timestamp, hash: xxhash.Sum64(e.Line)}
 			for p.parts[part] {
 				part.time++
@@ -84,22 +94,23 @@ func (p *pusher) cutOversize(stream wire.PushStream, limit int, ofJournal bool) 
 	return others, parts
 }
 
-// isOfContainer reports whether metadata are those of a runtime's file, or of a container in a saved journal.
-func isOfContainer(p model.Pair) bool { return p.Name == "stream" || p.Name == "container" }
+// isContainer reports whether metadata are those of a runtime's file, or of a container in a saved journal.
+func isContainer(p model.Pair) bool { return p.Name == "stream" || p.Name == "container" }
 
-// cutAtLineEnd returns as many lines of a text as fit into limit bytes. If none does, it returns one line, or as many
-// of its characters as fit into maxLine bytes.
-func cutAtLineEnd(text []byte, limit, maxLine int) (part, rest []byte) {
+// cutAtLineEnd returns as many lines of a text as fit into limit bytes. If none does, it returns one line, or with
+// cutsLines as many characters as fit.
+func cutAtLineEnd(text []byte, limit int, cutsLines bool) (part, rest []byte) {
 	if len(text) <= limit {
 		return text, nil
 	}
 	if end := bytes.LastIndexByte(text[:limit+1], '\n'); end >= 0 {
 		return text[:end], text[end+1:]
 	}
-	if part, rest, _ = bytes.Cut(text, []byte{'\n'}); len(part) > maxLine {
-		part = truncate.Prefix(part, maxLine)
-		rest = text[len(part):]
+	if cutsLines {
+		end := len(truncate.Prefix(text, limit))
+		return text[:end], text[end:]
 	}
+	part, rest, _ = bytes.Cut(text, []byte{'\n'})
 	return part, rest
 }
 

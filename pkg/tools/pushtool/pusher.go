@@ -22,6 +22,8 @@ type pushItem struct {
 	// end is the offset of its end in file; file is "" if the position is not saved.
 	file string
 	end  int64
+	// isTooLong is set for a container's line of more than maxContainerLine bytes.
+	isTooLong bool
 }
 
 type pushFunc = func(context.Context, []wire.PushStream) error
@@ -158,6 +160,9 @@ func (p *pusher) addAll(ctx context.Context, group []pushItem) error {
 
 // add adds an entry to the batch, which is sent before if it would become too large.
 func (p *pusher) add(ctx context.Context, item *pushItem) error {
+	if item.isTooLong {
+		return p.addAll(ctx, p.inParts(*item))
+	}
 	if !p.flags.hasRoom(p.batch.lines, p.batch.bytes, item.entry.Size()) {
 		if err := p.flush(ctx); err != nil {
 			return err

@@ -104,13 +104,12 @@ func TestPositionsWithACopy(t *testing.T) {
 	})
 }
 
-func TestAContainersLongLineIsCutOnlyAsTheStoreDemands(t *testing.T) {
+func TestAContainersLongLineIsCutBetweenCharacters(t *testing.T) {
 	for _, c := range []struct{ size, limit, parts int }{
 		{250_000, 256 << 10, 1},
-		{600_000, 1 << 20, 1},
-		{300_000, 256 << 10, 2},
+		{300_000, 1 << 20, 2}, // The store might truncate it.
 		{100_000, 64 << 10, 2},
-		{5 << 20, 6 << 20, 2},
+		{5 << 20, 256 << 10, 21},
 	} {
 		asService(t, func(s *service) {
 			line := "x" + strings.Repeat("é", c.size/2)

@@ -74,7 +74,13 @@ func (s *shipper) take(e logfile.FollowedEntry) logfile.Verdict {
 		s.tellRedating(log, at)
 		item.entry.Timestamp = s.times.now()
 	}
-	s.outbox.add(&item, e.Log, e.Live)
+	items := []pushItem{item}
+	if item.isTooLong {
+		items = s.inParts(item)
+	}
+	for i := range items {
+		s.outbox.add(&items[i], e.Log, e.Live)
+	}
 	return logfile.Taken
 }
 
