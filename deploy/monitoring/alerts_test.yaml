@@ -92,7 +92,7 @@ tests:
       - {series: 'process_max_fds{job="other"}', values: '1024x300'}
     promql_expr_test:
       - {expr: 'sum_over_time(count(ALERTS)[5h:1m])', eval_time: 299m}
-  # The shipper a keeps up, b loses the store in minute 10, and c has no lines to send. b loses a file in minute 40.
+  # The shipper a keeps up, b loses the store in minute 10, and c has no lines to send. b loses a file in minute 40, and d begins with a loss.
   - interval: 1m
     input_series:
       - {series: 'logstore_push_unread_bytes{pod="a"}', values: '900000x60'}
@@ -100,6 +100,7 @@ tests:
       - {series: 'logstore_push_unread_bytes{pod="b"}', values: '0x10 500x50'}
       - {series: 'logstore_push_last_success_timestamp_seconds{pod="b"}', values: '0+60x10 600x50'}
       - {series: 'logstore_push_lost_bytes_total{pod="b"}', values: '0x40 500x20'}
+      - {series: 'logstore_push_lost_bytes_total{pod="d"}', values: '_x40 500x20'}
       - {series: 'logstore_push_unread_bytes{pod="c"}', values: '0x60'}
       - {series: 'logstore_push_last_success_timestamp_seconds{pod="c"}', values: '0x60'}
     promql_expr_test:
@@ -109,3 +110,4 @@ tests:
         exp_samples:
           - {labels: '{pod="b", alertname="LogstoreShipperBacklog"}', value: 1}
           - {labels: '{pod="b", alertname="LogstoreShipperLostLines"}', value: 1}
+          - {labels: '{pod="d", alertname="LogstoreShipperLostLines"}', value: 1}

@@ -732,7 +732,8 @@ spec:
           description: A file was deleted before it was read, or the store has refused
             lines for good. The shipper's log says which.
           summary: The shipper {{ $labels.pod }} has lost lines
-        expr: increase(logstore_push_lost_bytes_total[30m]) > 0
+        expr: increase(logstore_push_lost_bytes_total[30m]) > 0 or logstore_push_lost_bytes_total
+          > 0 unless logstore_push_lost_bytes_total offset 30m
         labels:
           severity: warning
 

@@ -13,7 +13,10 @@ groups:
           summary: The shipper {{ $labels.pod }} has lines that the store has not taken
           description: The store is down, refuses lines, or is slower than the pods. The shipper's log says which.
       - alert: LogstoreShipperLostLines
-        expr: increase(logstore_push_lost_bytes_total[30m]) > 0
+        # A new pod finds what was deleted in its absence before it is first scraped.
+        expr: >-
+          increase(logstore_push_lost_bytes_total[30m]) > 0
+          or logstore_push_lost_bytes_total > 0 unless logstore_push_lost_bytes_total offset 30m
         labels: {severity: warning}
         annotations:
           summary: The shipper {{ $labels.pod }} has lost lines
