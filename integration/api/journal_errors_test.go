@@ -37,7 +37,9 @@ func TestErrorsOfTheJournalAreCountedWithoutReadingLines(t *testing.T) {
 		var answer struct {
 			Data struct {
 				Result []struct{ Value []any }
-				Stats  struct{ Summary struct{ TotalBytesProcessed int } }
+				Stats  struct {
+					Summary struct{ TotalBytesProcessed int }
+				}
 			}
 		}
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)

@@ -24,6 +24,6 @@ func TestCatalogueShowsABlockToHaveNoWrapper(t *testing.T) {
 		{[]string{`{"level":6,"short_message":"user=ann"}`}, logline.AlwaysWraps},
 	} {
 		b := batchOfLines(test.lines...)
-		assert.Equal(t, test.want, wrappingIn(blockWithOutlines(b, outlineVersion, Outlines(b).Column)), test.lines)
+		assert.Equal(t, test.want, wrappingIn(blockWithOutlines(b, outlineVersion, Outlines(b, false).Column)), test.lines)
 	}
 }
