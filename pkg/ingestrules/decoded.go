@@ -99,7 +99,7 @@ var lastKey = regexp.MustCompile(`(\w+)(?:"\s*:\s*|=)"$`)
 func beginsWrappedLine(text []byte, at int) bool {
 	const maxKey = 32
 	m := lastKey.FindSubmatch(text[max(0, at-maxKey):at])
-	return m != nil && logline.WrappingOf(m[1]) != logline.NeverWraps && logline.WrappedLines(string(text)) != nil
+	return len(m) > 1 && logline.WrappingOf(m[1]) != logline.NeverWraps && logline.WrappedLines(string(text)) != nil
 }
 
 // findInLayer searches the first layer like a line of its own, and appends its secrets in order, plus an offset.

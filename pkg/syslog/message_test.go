@@ -66,7 +66,7 @@ var samples = [][2]string{
 	{"<30>BSD nas smbd[77]: share opened", "time=BSD host=nas app=smbd pid=77|share opened"},
 	{"<30>BSD nas postfix/smtpd[77]:tight", "time=BSD host=nas app=postfix/smtpd pid=77|tight"},
 	{"<30>BSD nas postfix/submission/smtpd[1234567 cut", "time=BSD host=nas app=postfix/submission/smtpd|cut"},
-	{"<30>BSD nas postfix/submission/smtpd[123456] cut", "time=BSD host=nas app=postfix/submission/smtpd pid=123456|cut"},
+	{"<30>BSD nas postfix/submission/smtpd[123456] a", "time=BSD host=nas app=postfix/submission/smtpd pid=123456|a"},
 	{"<30>BSD nas queue[12 items] full", "time=BSD host=nas|queue[12 items] full"},
 	{"<30>BSD nas getty@tty1[77] no colon", "time=BSD host=nas app=getty@tty1 pid=77|no colon"},
 	{"<30>BSD nas kernel:   indented \xff", "time=BSD host=nas app=kernel|  indented \xff"},

@@ -29,7 +29,9 @@ func TestAddressesAreFoundWhole(t *testing.T) {
 		},
 		`"ann+x@example.org"`: {found: []string{"ann%2Bx%40example.org"}, spared: []string{"joann+x@example.org"}},
 		"10.0.0.1": {
-			found:  []string{"10.0.0.1", "10.0.0.1:80", "10.0.0.1.443", "for%3D10.0.0.1%2C", "10.0.0.1%30:80", "\x1b[32m10.0.0.1"},
+			found: []string{
+				"10.0.0.1", "10.0.0.1:80", "10.0.0.1.443", "for%3D10.0.0.1%2C", "10.0.0.1%30:80", "\x1b[32m10.0.0.1",
+			},
 			spared: []string{"10.0.0.17", "110.0.0.1", "%20110.0.0.1"},
 		},
 		"10.0.0.1 OR pass": {found: []string{"10.0.0.1", "passed"}, spared: []string{"10.0.0.17"}},

@@ -37,7 +37,11 @@ func ContainsAddress(whole, anywhere []string) *Filter {
 		scan := NewScan(lits)
 		plan := matchPlan{matcher: scanMatcher{scan}, lits: lits}
 		if i < len(whole) {
-			plan.matcher = addressMatcher{scan.items[0], strings.ContainsAny(address, "@%"), strings.Contains(address, "%40")}
+			plan.matcher = addressMatcher{
+				searcher:  scan.items[0],
+				hasDomain: strings.ContainsAny(address, "@%"),
+				isInURL:   strings.Contains(address, "%40"),
+			}
 		}
 		plans = append(plans, plan)
 	}
@@ -72,7 +76,8 @@ var (
 	// commonDomains end domains, those of private networks too. The other long top-level domains are words such as pub,
 	// name and zip, which after an address rather end the name of a file or a key.
 	commonDomains = []string{
-		"com", "net", "org", "edu", "gov", "local", "internal", "lan", "corp", "localdomain", "example", "test", "invalid",
+		"com", "net", "org", "edu", "gov",
+		"local", "internal", "lan", "corp", "localdomain", "example", "test", "invalid",
 	}
 	// fileEndings are the domains of countries for which the same holds.
 	fileEndings = []string{"id", "md", "py", "sh"}

@@ -24,6 +24,7 @@ func TestCatalogueShowsABlockToHaveNoWrapper(t *testing.T) {
 		{[]string{`{"level":6,"short_message":"user=ann"}`}, logline.AlwaysWraps},
 	} {
 		b := batchOfLines(test.lines...)
-		assert.Equal(t, test.want, wrappingIn(blockWithOutlines(b, outlineVersion, Outlines(b, false).Column)), test.lines)
+		block := blockWithOutlines(b, outlineVersion, Outlines(b, false).Column)
+		assert.Equal(t, test.want, wrappingIn(block), test.lines)
 	}
 }
