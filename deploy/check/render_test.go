@@ -95,6 +95,7 @@ var refused = map[string][]string{
 	"only one of basicAuth and bearer":        {"serviceMonitor.basicAuth.existingSecret=a", "serviceMonitor.bearer.existingSecret=b"},
 	"set shipper.tenant":                      {"shipper.enabled=true", "multiTenant=true"},
 	"set shipper.existingSecret":              {"shipper.enabled=true", "auth.existingSecret=users", "serviceMonitor.enabled=false"},
+	"remove limits_config.unordered_writes":   {"shipper.enabled=true", "extraConfig.limits_config.unordered_writes=false"},
 	"for more replicas":                       {"storage=filesystem", "replicas=3"},
 	"replicas, readers":                       {"storage=filesystem", "readers.enabled=true"},
 	"readers, autoscaling":                    {"storage=filesystem", "autoscaling.enabled=true"},

@@ -108,17 +108,26 @@ func linesOfPod(pod *object) (lines []Line) {
 	}
 
 	for i, c := range slices.Concat(pod.Status.InitContainers, pod.Status.Containers) {
-		// The kubelet stops the sidecars, which are init containers, once all other containers have ended for good.
-		outlasts := func(other containerStatus) bool {
-			end := other.State.Terminated.Finished
-			return end.IsZero() || end.After(c.State.Terminated.Finished)
-		}
-		isLeftOver := i < len(pod.Status.InitContainers) && len(pod.Status.Containers) > 0 &&
-			!slices.ContainsFunc(pod.Status.Containers, outlasts)
 		add(c.Name, c.Last, false) // A container that was stopped is not started again.
-		add(c.Name, c.State, isLeftOver || !pod.Metadata.Deleted.IsZero())
+		add(c.Name, c.State, isLeftOver(pod, i) || !pod.Metadata.Deleted.IsZero())
 	}
 	return lines
+}
+
+// isLeftOver reports whether the init container at an index has ended after its Job. The kubelet stops such sidecars
+// once all other containers have ended, or a later init container has failed.
+func isLeftOver(pod *object, index int) bool {
+	inits := pod.Status.InitContainers
+	if index >= len(inits) {
+		return false
+	}
+	outlasts := func(other containerStatus) bool {
+		end := other.State.Terminated.Finished
+		return end.IsZero() || end.After(inits[index].State.Terminated.Finished)
+	}
+	hasFailed := func(other containerStatus) bool { return other.State.Terminated.ExitCode != 0 && !outlasts(other) }
+	return len(pod.Status.Containers) > 0 && !slices.ContainsFunc(pod.Status.Containers, outlasts) ||
+		slices.ContainsFunc(inits[index+1:], hasFailed)
 }
 
 var (

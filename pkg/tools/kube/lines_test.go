@@ -65,7 +65,10 @@ func TestWhichEndsAreDeaths(t *testing.T) {
 		"an OOM kill of a child":        {"", "[]", end("state", 0, 9, "OOMKilled"), 1},
 		"a sidecar after its Job":       {"", end("state", 137, 9, "Error"), end("state", 0, 9, "Completed"), 0},
 		"a sidecar before its Job ends": {"", end("state", 1, 5, "Error"), end("state", 0, 9, "Completed"), 1},
-		"an init container":             {"", end("state", 1, 5, "Error"), running, 1},
+		"a sidecar after a failed init container": {
+			"", strings.Replace(end("state", 137, 9, "Error")+end("state", 3, 5, "Error"), "][", ",", 1), running, 1,
+		},
+		"an init container": {"", end("state", 1, 5, "Error"), running, 1},
 	} {
 		var pod object
 		require.NoError(t, json.Unmarshal(fmt.Appendf(nil,

@@ -8,6 +8,9 @@
 {{- if and (or .Values.multiTenant (include "logstore.config" . | fromYaml).auth_enabled) (not $shipper.tenant) }}
 {{- fail "shipper: the store has tenants: set shipper.tenant to the one that gets the cluster's logs" }}
 {{- end }}
+{{- if eq (toString ((include "logstore.config" . | fromYaml).limits_config).unordered_writes) "false" }}
+{{- fail "shipper: two commands write to each stream, so the store would refuse lines: remove limits_config.unordered_writes" }}
+{{- end }}
 {{- range $part := list "shipper" "events" }}
 {{- $follows := eq $part "shipper" }}
 {{- $labels := dict "app.kubernetes.io/name" (print $.Chart.Name "-" $part) "app.kubernetes.io/instance" $.Release.Name | toJson }}
