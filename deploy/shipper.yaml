@@ -41,7 +41,7 @@ spec:
             - {name: LOKI_ADDR, value: "http://logstore:3100"}
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           ports: [{name: push-metrics, containerPort: 9100}]
-          resources: {"requests":{"cpu":"100m","memory":"128Mi"}}
+          resources: {"requests":{"cpu":"200m","memory":"128Mi"}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: pods, mountPath: /var/log/pods, readOnly: true}
@@ -74,7 +74,7 @@ spec:
             - {name: LOKI_ADDR, value: "http://logstore:3100"}
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           ports: [{name: push-metrics, containerPort: 9100}]
-          resources: {"requests":{"cpu":"10m","memory":"128Mi"}}
+          resources: {"requests":{"cpu":"10m","memory":"64Mi"}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
       volumes:

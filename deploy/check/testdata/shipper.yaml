@@ -229,7 +229,7 @@ spec:
             - {name: LOKI_PASSWORD, valueFrom: {secretKeyRef: {name: shipper-user, key: password, optional: true}}}
             - {name: LOKI_CA_CERT_PATH, value: /etc/logstore-tls/ca.crt}
           ports: [{name: push-metrics, containerPort: 9100}]
-          resources: {"requests":{"cpu":"100m","memory":"128Mi"}}
+          resources: {"requests":{"cpu":"200m","memory":"128Mi"}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: pods, mountPath: /var/log/pods, readOnly: true}
@@ -270,7 +270,7 @@ spec:
             - {name: LOKI_PASSWORD, valueFrom: {secretKeyRef: {name: shipper-user, key: password, optional: true}}}
             - {name: LOKI_CA_CERT_PATH, value: /etc/logstore-tls/ca.crt}
           ports: [{name: push-metrics, containerPort: 9100}]
-          resources: {"requests":{"cpu":"10m","memory":"128Mi"}}
+          resources: {"requests":{"cpu":"10m","memory":"64Mi"}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: ca, mountPath: /etc/logstore-tls, readOnly: true}

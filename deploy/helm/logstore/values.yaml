@@ -18,7 +18,7 @@ shipper:
   positionsDirectory: ""
   # If empty: system-node-critical.
   priorityClassName: ""
-  # If empty, the pods request what a node with 110 busy pods needs, and have no limits.
+  # If empty, the pods request what a node with 110 busy pods and a cluster of 10,000 need (bench/costs.md), and have no limits.
   resources: {}
 
 # OrderedReady starts members one at a time, and an update never stops one while another is not ready.

@@ -62,7 +62,7 @@ spec:
             - {name: LOKI_CA_CERT_PATH, value: /etc/logstore-tls/ca.crt}
             {{- end }}
           ports: [{name: push-metrics, containerPort: 9100}]
-          resources: {{ $shipper.resources | default (dict "requests" (dict "cpu" (ternary "100m" "10m" $follows) "memory" "128Mi")) | toJson }}
+          resources: {{ $shipper.resources | default (dict "requests" (dict "cpu" (ternary "200m" "10m" $follows) "memory" (ternary "128Mi" "64Mi" $follows))) | toJson }}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
             {{- if $follows }}
