@@ -15,7 +15,7 @@ func TestAddressesAreFoundWhole(t *testing.T) {
 				"?to=ann%40example.org&x", "%20ann%40example.org%20", "%2520ann@example.org", "用户ann@example.org登录",
 				`{"a":"to\nann@example.org\n"}`, `{"a":"\u003cann\u0040example.org\u003e"}`,
 				"\x1b[1mann@example.org\x1b[0m", `{"log":"\u001b[1mann@example.org"}`,
-				"joann@example.org ann@example.org",
+				"joann@example.org ann@example.org", "?q=mail+to+ann%40example.org",
 				"/exports/ann@example.org.csv.gz", "ann@example.org.pub", "ann@example.org.md",
 				"user.ann@example.org.profile",
 				"\x1b[1Gann@example.org", "^[[32mann@example.org", `\e[32mann@example.org`, "email=3Dann@example.org",

@@ -62,7 +62,8 @@ func (m addressMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 		}
 		sent := line[max(0, start-neighbourBytes):start]
 		before, _ := dec.Decode(sent)
-		if m.isInURL { // A URL has the address as a value of its own, so mary.ann%40 is not ann's.
+		// A URL has the address as a value of its own, so mary.ann%40 is not ann's. A plus sign there is a space.
+		if m.isInURL && !bytes.HasSuffix(sent, []byte("+")) {
 			before = bytes.TrimRight(before, "._-+'")
 		}
 		if previous, _ := utf8.DecodeLastRune(before); !lengthens(previous) || endsInCode.Match(sent) {

@@ -39,7 +39,7 @@ func hasWholeAddress(text, address string) bool {
 				}
 			}
 			before := asShown(text[:at])
-			if spelling != address {
+			if spelling != address && !strings.HasSuffix(text[:at], "+") {
 				before = strings.TrimRight(before, "._-+'")
 			}
 			if !endsInLetter.MatchString(before) && !beginsWithLetter.MatchString(after) {
