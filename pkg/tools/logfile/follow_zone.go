@@ -34,8 +34,8 @@ type adoptedZone struct {
 
 // timeOf returns the time of an entry that has one of its own, in a file that was last changed at a time. The offset
 // moves no entry past that time: such an entry is of another sender, who shares the file.
-func (z adoptedZone) timeOf(e *Entry, changed int64) int64 {
-	latest := max(e.Time, changed+int64(zoneTolerance))
+func (z adoptedZone) timeOf(e *Entry, changed time.Time) int64 {
+	latest := max(e.Time, changed.Add(zoneTolerance).UnixNano())
 	if at := e.wall - z.Offset*1e9; z.Since != 0 && e.wall != 0 && z.Since <= at && at <= latest {
 		return at
 	}
@@ -106,7 +106,7 @@ func (f *Follower) learnZone(t *followed, e *Entry) {
 		w.judged = e.End
 		f.judgeZone(t, e)
 	}
-	w.shift = f.zones[t.zoneKey()].timeOf(e, t.Content.Modified) - e.Time
+	w.shift = f.zones[t.zoneKey()].timeOf(e, t.changed) - e.Time
 }
 
 // judgeZone counts an entry without a zone that has just been written.
@@ -121,7 +121,7 @@ func (f *Follower) judgeZone(t *followed, e *Entry) {
 	case written == e.Time: // One line that is right in the assumed zone is enough to go back to it.
 		w.lines = 0
 		delete(f.zones, t.zoneKey())
-	case written == f.zones[t.zoneKey()].timeOf(e, t.Content.Modified) || time.Since(w.strayed) < zoneTolerance:
+	case written == f.zones[t.zoneKey()].timeOf(e, t.changed) || time.Since(w.strayed) < zoneTolerance:
 		w.lines = 0
 	case w.lines == 0 || offset != w.offset:
 		w.offset, w.lines, w.firstSize = offset, 1, t.Content.Size
