@@ -126,7 +126,9 @@ func TestDashboardsAndAlertsUseRealMetrics(t *testing.T) {
 		body, err := os.ReadFile(path)
 		require.NoError(t, err)
 		for _, m := range codeMetric.FindAllStringSubmatch(string(body), -1) {
-			if m[1] != "loki_address" { // a key of Loki's configuration
+			// Package pushtool checks the metrics of its command.
+			isOfPush := filepath.Base(path) == "shippers.md" && strings.HasPrefix(m[1], "logstore_push_")
+			if m[1] != "loki_address" && !isOfPush { // The former is a key of Loki's configuration.
 				used[m[1]] = filepath.Base(path)
 			}
 		}

@@ -41,7 +41,7 @@ var (
 var tools = []tool{
 	{
 		name:        "overview",
-		description: "Lists label names, and services with their counts, dying, failing, slow and silent ones first.",
+		description: "Lists label names, and services with their counts, dying, failing, slow or silent first.",
 		own:         map[string]parameter{"query": queryParameter},
 		run:         summary((*call).overview),
 	},
