@@ -143,7 +143,7 @@ func TestJSONStaysValid(t *testing.T) {
 }
 
 // plainMask masks a text without the fast paths: without guards, and with a search for cards at each byte.
-func plainMask(text []byte, re *regexp.Regexp) string {
+func plainMask(text []byte, x *expression) string {
 	var dec decoder
 	plain, _ := dec.Decode(text)
 	spans := findCardsIn(nil, text, 0, len(text))
@@ -151,12 +151,13 @@ func plainMask(text []byte, re *regexp.Regexp) string {
 		spans = append(spans, span{start: dec.SentPosition(s.start), end: dec.SentPosition(s.end)})
 	}
 	var sent []span
-	for _, match := range re.FindAllSubmatchIndex(text, -1) {
+	for _, match := range x.re.FindAllSubmatchIndex(text, -1) {
 		if s := secretOf(match, 0); s.start < s.end {
 			sent = append(sent, s)
 		}
 	}
-	unguarded := expression{re: re, guard: mustGuard("")}
+	unguarded := *x
+	unguarded.guard = mustGuard("")
 	spans = append(spans, unguarded.withDecoded(sent, text, dec.layers[:])...)
 	masked, _ := replace(&document{text: text}, &dec, merge(spans))
 	return string(masked)
@@ -183,10 +184,12 @@ func TestFastPathsAgainstPlain(t *testing.T) {
 	testshort.Skip(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, expr := range fuzzedExpressions {
-		mask, re := maskerOf(t, expr, "card", "email", "bearer"), regexp.MustCompile(expr)
+		mask := maskerOf(t, expr, "card", "email", "bearer")
+		x, err := compileExpression(expr)
+		require.NoError(t, err)
 		for range 3000 {
 			line := randomLine(random)
-			require.Equal(t, plainMask([]byte(line), re), mask(line), "%s in %q", expr, line)
+			require.Equal(t, plainMask([]byte(line), x), mask(line), "%s in %q", expr, line)
 			text, err := json.Marshal(map[string]any{"a": line, line: []any{4111111111111111, nil, line}})
 			require.NoError(t, err)
 			require.True(t, json.Valid([]byte(mask(string(text)))), "%s in %s", expr, text)
