@@ -77,9 +77,14 @@ func (x *expression) findDecoded(text []byte, layers []escapes.Layer) (found []d
 	}
 	for from, to, isQuoted := 0, 0, false; from < len(text); from, isQuoted = to+1, !isQuoted {
 		to = stringEnd(text, from)
-		if (!x.isAnchored || beginsWrappedLine(text, from)) && l.FillOneKind(text[from:to]) {
-			found = x.findInLayer(found, from, isQuoted, layers)
+		if !l.FillOneKind(text[from:to]) {
+			continue
 		}
+		inString := x
+		if x.unanchored != nil && !beginsWrappedLine(text, from) {
+			inString = x.unanchored
+		}
+		found = inString.findInLayer(found, from, isQuoted, layers)
 	}
 	inStrings := found
 	for _, s := range across {

@@ -15,8 +15,8 @@ import (
 type expression struct {
 	re    *regexp.Regexp
 	guard *pipeline.Pipeline
-	// isAnchored is set if the expression matches only at the beginning or the end of a line.
-	isAnchored bool
+	// unanchored lacks the branches that match only at the beginning or the end of a line. It is nil if there are none.
+	unanchored *expression
 }
 
 func needsAnchor(re *resyntax.Regexp) bool {
@@ -29,6 +29,22 @@ func needsAnchor(re *resyntax.Regexp) bool {
 	return resyntax.OpBeginLine <= re.Op && re.Op <= resyntax.OpEndText
 }
 
+// disableAnchored lets each branch that needs an anchor fail, and reports whether there is one. The groups stay, since
+// secretOf goes by them.
+func disableAnchored(re *resyntax.Regexp) (found bool) {
+	if needsAnchor(re) {
+		branch := *re
+		*re = resyntax.Regexp{Op: resyntax.OpConcat, Sub: []*resyntax.Regexp{{Op: resyntax.OpNoMatch}, &branch}}
+		return true
+	}
+	if re.Op == resyntax.OpAlternate || re.Op == resyntax.OpCapture {
+		for _, sub := range re.Sub {
+			found = disableAnchored(sub) || found
+		}
+	}
+	return found
+}
+
 func compileExpression(text string) (*expression, error) {
 	if text == "" {
 		return nil, errors.New(`the expression is empty: write one such as 'password=(\S+)', or remove the key`)
@@ -38,8 +54,15 @@ func compileExpression(text string) (*expression, error) {
 		return nil, fmt.Errorf("%w: use RE2 syntax, in single quotes", err)
 	}
 	guard, err := newGuard(text)
-	parsed, _ := resyntax.Parse(text, resyntax.Perl) // It has compiled.
-	return &expression{re: re, guard: guard, isAnchored: needsAnchor(parsed)}, err
+	if err != nil {
+		return nil, err
+	}
+	x := &expression{re: re, guard: guard}
+	if parsed, _ := resyntax.Parse(text, resyntax.Perl); disableAnchored(parsed) { // It has compiled.
+		x.unanchored = &expression{guard: guard}
+		x.unanchored.re, err = regexp.Compile(parsed.String())
+	}
+	return x, err
 }
 
 // maxRestarts bounds the matches that find shortens in one text, since it searches the rest of the text again after

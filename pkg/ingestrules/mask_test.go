@@ -158,13 +158,16 @@ func plainMask(text []byte, x *expression) string {
 	}
 	unguarded := *x
 	unguarded.guard = mustGuard("")
+	if x.unanchored != nil {
+		unguarded.unanchored = &expression{re: x.unanchored.re, guard: unguarded.guard}
+	}
 	spans = append(spans, unguarded.withDecoded(sent, text, dec.layers[:])...)
 	masked, _ := replace(&document{text: text}, &dec, merge(spans))
 	return string(masked)
 }
 
 var fuzzedExpressions = []string{
-	`pw=(\S+)`, `(?i)(?:PW|token)[=:] ?(\w*)`, `^a.|"\S+?$`, `\d{3}\\?.`, `[^,]{5}`, `\bu0`,
+	`pw=(\S+)`, `(?i)(?:PW|token)[=:] ?(\w*)`, `^a.|"\S+?$`, `\d{3}\\?.`, `[^,]{5}`, `\bu0`, `^\S+|\w+@\w+`,
 }
 
 // randomLine returns a line of the pieces of secrets.

@@ -24,6 +24,11 @@ func TestAnchorsMatchOnlyAtTheEndsOfLines(t *testing.T) {
 	const request = ` - "GET /?q=green%20tea HTTP/1.1" 200 "Bearer AAA%2BuSe" `
 	assert.Equal(t, "[masked]"+request+"end", maskedBy(t, `^(\S+)`, "203.0.113.9"+request+"end"))
 	assert.Equal(t, "ann"+request+"[masked]", maskedBy(t, `(\S+)$`, "ann"+request+"end"))
+	// The other branches still read each string, and keep their groups.
+	assert.Equal(t, "[masked]"+request+"end", maskedBy(t, `^\S+|\S+@\S+`, "203.0.113.9"+request+"end"))
+	assert.Equal(t, `[masked] "a%20b" "[masked]"`, maskedBy(t, `^\S+|\w+@\w+`, `ann "a%20b" "bob%40host"`))
+	assert.Equal(t, `[masked] "bob%40host"`, maskedBy(t, `^(\S+)|\w+@\w+`, `ann "bob%40host"`))
+	assert.Equal(t, `ann "pw=[masked]"`, maskedBy(t, `(?:^|&)pw=([\w+]+)`, `ann "pw=a%2Bb"`))
 	assert.JSONEq(t, `{"url":"1.2%20x","log":"[masked] - GET\n"}`,
 		maskedBy(t, `^([\d.]+)`, `{"url":"1.2%20x","log":"203.0.113.9 - GET\n"}`))
 }
