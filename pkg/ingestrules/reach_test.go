@@ -39,7 +39,9 @@ func TestAQuoteInAPasswordEndsNoMask(t *testing.T) {
 }
 
 func TestAWrappedErrorIsNotDroppedByAnInnerField(t *testing.T) {
-	for line, want := range map[string]bool{"ERROR failed status=1 ": false, "INFO done status=0 ": true} {
+	for line, want := range map[string]bool{
+		"ERROR failed status=1 ": false, "WARN slow upstream status=200 ": false, "INFO done status=0 ": true,
+	} {
 		e := wire.PushEntry{Line: []byte(`{"log":"` + line + secret + `\n","stream":"stdout"}`)}
 		dropped, masked := outcome(t, "status<400", map[string]string{}, e)
 		assert.Equal(t, [2]bool{want, true}, [2]bool{dropped, masked}, line)
