@@ -42,10 +42,19 @@ func TestAWrappedErrorIsNotDroppedByAnInnerField(t *testing.T) {
 	for line, want := range map[string]bool{
 		"ERROR failed status=1 ": false, "WARN slow upstream status=200 ": false, "INFO done status=0 ": true,
 	} {
-		e := wire.PushEntry{Line: []byte(`{"log":"` + line + secret + `\n","stream":"stdout"}`)}
-		dropped, masked := outcome(t, "status<400", map[string]string{}, e)
-		assert.Equal(t, [2]bool{want, true}, [2]bool{dropped, masked}, line)
+		for _, wrapper := range []string{`{"stream":"stdout","log":"`, `{"version":"1.1","level":6,"short_message":"`} {
+			e := wire.PushEntry{Line: []byte(wrapper + line + secret + `\n"}`)}
+			dropped, masked := outcome(t, "status<400", map[string]string{}, e)
+			assert.Equal(t, [2]bool{want, true}, [2]bool{dropped, masked}, string(e.Line))
+		}
 	}
+}
+
+func TestAWrappedRequestIsDroppedAtAnyLevel(t *testing.T) {
+	e := wire.PushEntry{Line: []byte(`{"log":"level=warn method=GET path=/login status=401 ` + secret + `\n"}`)}
+	dropped, masked := outcome(t, "path:/login", map[string]string{}, e)
+	assert.True(t, dropped)
+	assert.True(t, masked)
 }
 
 func TestLabelsOfAWrappedError(t *testing.T) {
@@ -60,6 +69,11 @@ func TestLabelsOfAWrappedError(t *testing.T) {
 		{"status<400", "", `{` + failed, false},
 		{"duration<100ms", "", `{` + failed, false},
 		{"status<400", "", `{"message":"INFO done status=200"}`, true},
+		{"-status<400 level>=error", "", `{` + failed, true},
+		{"-duration<100ms", "", `{` + failed, true},
+		{"duration>1s", "", `{"message":"ERROR no answer","duration":"5s"}`, true},
+		{"status:5xx", "", `{"message":"level=error method=GET path=/x status=500"}`, true},
+		{"path:/x", "", `{"message":"WARNING \"GET /x HTTP/1.1\" 404 12"}`, true},
 	} {
 		var s Stream
 		rules := searching(t, Rule{Action: Label, Labels: map[string]string{"retention": "other"}}, c.search)
