@@ -19,6 +19,7 @@ func TestAddressesAreFoundWhole(t *testing.T) {
 				"/exports/ann@example.org.csv.gz", "ann@example.org.pub", "ann@example.org.md",
 				"user.ann@example.org.profile",
 				"\x1b[1Gann@example.org", "^[[32mann@example.org", `\e[32mann@example.org`, "email=3Dann@example.org",
+				"to^Iann@example.org", `\u{1b}[32mann@example.org`, "=3Cann@example.org=3E",
 			},
 			spared: []string{
 				"joann@example.org", "ann@example.org.uk", "ann@example.organic", "joann%40example.org",

@@ -25,8 +25,9 @@ type addressMatcher struct {
 }
 
 // endsInCode matches the codes whose last character is no part of an address that follows: those of a terminal, however
-// they were printed, and the equals sign of a mail's body.
-var endsInCode = regexp.MustCompile(`(?:(?:\x1b|\^\[|\\(?:e|033|(?:x|u00)1[bB]))\[[\d;?]*[A-Za-z]|=3D)$`)
+// they were printed, a tab or line break as syslogd prints it, and the signs < and = in a mail's body.
+var endsInCode = regexp.MustCompile(
+	`(?:(?:\x1b|\^\[|\\(?:e|033|u\{1b\}|(?:x|u00)1[bB]))\[[\d;?]*[A-Za-z]|\^[IJM]|=3[CD])$`)
 
 // ContainsAddress returns the filter for lines with a mail or IPv4 address, in any case. The addresses in whole do not
 // match inside longer ones, and those in anywhere do.
