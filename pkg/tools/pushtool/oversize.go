@@ -24,10 +24,13 @@ import (
 // store that truncates lines would drop its end without a refusal.
 const maxContainerLine = 256 << 10
 
+// withRoomForMasks returns the size of a line that stays within a limit when the store's masks lengthen it.
+func withRoomForMasks(limit int) int { return limit - limit/16 }
+
 // inParts returns the parts of an item that is too long. Only the last part has the position in the file.
 func (p *pusher) inParts(item pushItem) []pushItem {
 	whole := wire.PushStream{Labels: item.labels, Entries: []wire.PushEntry{item.entry}}
-	_, parts := p.cutOversize(whole, maxContainerLine, true)
+	_, parts := p.cutOversize(whole, withRoomForMasks(maxContainerLine), true)
 	items := make([]pushItem, len(parts.Entries))
 	for i, part := range parts.Entries {
 		items[i] = pushItem{labels: item.labels, entry: part}
@@ -51,7 +54,13 @@ func sizeLimit(request []wire.PushStream, refused *client.StatusError) (limit in
 	if lines, _ := size(request); refused.IsTooLarge() && lines == 1 {
 		return 0, true // A proxy does not name its limit, so each line becomes a part.
 	}
-	return refused.MaxLineSize()
+	limit, ok = refused.MaxLineSize()
+	for _, stream := range request {
+		if slices.ContainsFunc(stream.Entries, func(e wire.PushEntry) bool { return len(e.Line) > limit }) {
+			return limit, ok
+		}
+	}
+	return withRoomForMasks(limit), ok
 }
 
 // cutOversize separates the entries of a stream that have several lines and more than limit bytes from the others, and
