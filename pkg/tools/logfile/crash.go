@@ -2,7 +2,6 @@ package logfile
 
 import (
 	"bytes"
-	"regexp"
 
 	"logstore/pkg/format/logline"
 )
@@ -170,8 +169,8 @@ func hasHeader(line []byte) bool {
 	return hasPrefix(line, `{"`) || hasLevel(line, false) || logline.Parse(line).Time != nil
 }
 
-// nextRawOrCrash is nextRaw, but returns all lines of a crash report together, and a warning or an error together with
-// the trace that has arrived with it. No other line waits for the next one.
+// nextRawOrCrash is nextRaw, but returns all lines of a crash report together, and an error together with the trace
+// that has arrived with it. No other line waits for the next one.
 func (r *Reader) nextRawOrCrash() (Entry, error) {
 	e, err := r.nextRaw()
 	if err != nil {
@@ -189,25 +188,20 @@ func (r *Reader) nextRawOrCrash() (Entry, error) {
 	return e, nil
 }
 
-// outermostFrame matches the first frame of each exception that ends a program of Python.
-var outermostFrame = regexp.MustCompile(`, in (<module>|_run_module_as_main)\r?$`)
-
-// precedesOwnTrace reports whether a line is a warning or an error, and a trace follows in what has been read. A logger
-// of JSON has its traces within its objects. A warning takes no trace that may be the program's crash.
+// precedesOwnTrace reports whether a line is an error, and a trace follows in what has been read. A logger of JSON has
+// its traces within its objects. A warning takes no trace, since nothing tells its own from the program's crash.
 func (r *Reader) precedesOwnTrace(line []byte) bool {
 	next, rest, isBuffered := bytes.Cut(r.lines.buf[r.lines.at:r.lines.end], []byte{'\n'})
 	if !isBuffered || hasPrefix(line, "{") || len(line)+len(next) >= r.opts.MaxText {
 		return false
 	}
 	kind := logline.ReportLineOf(next)
-	second, _, hasSecond := bytes.Cut(rest, []byte{'\n'})
+	second, _, _ := bytes.Cut(rest, []byte{'\n'})
 	if kind != logline.Traceback && !logline.IsFrame(next) &&
 		(!isClass(kind) || !hasQualifiedClass(next) && !logline.IsFrame(second)) {
 		return false
 	}
-	level := levelOfEntry(line)
-	mayBeCrash := kind == logline.Traceback && (!hasSecond || outermostFrame.Match(second))
-	return !logline.IsFrame(line) && (level == logline.Warn && !mayBeCrash || level.IsError())
+	return !logline.IsFrame(line) && levelOfEntry(line).IsError()
 }
 
 // readReport adds the lines that continue a report to the entry of its first line.

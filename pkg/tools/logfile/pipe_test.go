@@ -15,17 +15,20 @@ func TestTracesInAPipe(t *testing.T) {
 		chain  = "\n\nDuring handling of the above exception, another exception occurred:\n\n"
 	)
 	for _, entries := range [][]string{
-		{"WARNING will retry\n" + python, "INFO paid", "ERROR cannot save\n" + python},
-		{"WARNING will retry\n" + python + chain + python, "INFO paid"},
-		{"WARN will retry\n" + java, "INFO paid"},
-		{"WARN will retry: Error: late\n" + frames, "INFO paid"},
-		{"WARN will retry\nError: late\n" + frames, "INFO paid"},
+		{"ERROR cannot save\n" + python, "INFO paid", "ERROR cannot save\n" + python},
+		{"ERROR cannot save\n" + python + chain + python, "INFO paid"},
+		{"ERROR cannot save\n" + java, "INFO paid"},
+		{"ERROR cannot save: Error: late\n" + frames, "INFO paid"},
+		{"ERROR cannot save\nError: late\n" + frames, "INFO paid"},
 		{"INFO started", python, "INFO paid"},
-		{"WARNING will retry", "Error: no such file", "INFO paid"},
-		{`{"level":"warn"}`, python, "INFO paid"},
-		{"WARNING will retry\n" + python},
-		{"WARNING no settings", strings.Replace(python, "in save", "in <module>", 1), "INFO started again"},
-		{"WARNING will retry\n" + python, python},
+		{"ERROR cannot save", "Error: no such file", "INFO paid"},
+		{`{"level":"error"}`, python, "INFO paid"},
+		{"ERROR cannot save\n" + python, python},
+		// Each of these may have ended its program.
+		{"WARNING no settings", python},
+		{"WARNING no settings", python + chain + strings.Replace(python, "in save", "in <module>", 1)},
+		{"WARN no settings", java},
+		{"WARN no settings", "Error: late\n" + frames},
 	} {
 		assert.Equal(t, entries, textsOf(t, strings.Join(entries, "\n")+"\n", Options{Raw: true, JoinCrashes: true}))
 	}
