@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json/jsontext"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"time"
@@ -18,6 +19,13 @@ type Line struct {
 	// Time is the end of a second, since Kubernetes rounds its times down. So a death follows the last output.
 	Time time.Time
 	Text string
+}
+
+// LogFile returns the path at which the kubelet would keep the line if its container had written it, without the UID
+// of the pod. An Event can quote a container's output, as that of a failed probe does.
+func (l *Line) LogFile() string {
+	pod := cmp.Or(l.Labels["pod"], l.Metadata["pod"])
+	return path.Join("/var/log/pods", l.Labels["namespace"]+"_"+pod+"_", l.Labels["container"], "0.log")
 }
 
 // newLine returns a line of logfmt. death is the reason if a container has died.

@@ -44,7 +44,7 @@ func (f *finder) skip(err error) {
 
 // add adds a file. named is set if an argument is its path.
 func (f *finder) add(path string, named bool) error {
-	if f.exclude.hasFile(path) {
+	if f.exclude.HasFile(path) {
 		if named {
 			reportLogDriver(path, f.exclude, f.skip)
 		}

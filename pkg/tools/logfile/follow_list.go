@@ -92,7 +92,7 @@ func (f *Follower) list() *listing {
 		paths:    map[string]bool{},
 		entries:  map[string][]fs.DirEntry{},
 		homes:    map[string]map[string]string{},
-		excludes: func(path string) bool { return f.cfg.Ignore(path) || f.cfg.Exclude.hasFile(path) },
+		excludes: func(path string) bool { return f.cfg.Ignore(path) || f.cfg.Exclude.HasFile(path) },
 	}
 	for _, path := range f.cfg.Paths {
 		found, err := Find([]string{path}, f.cfg.Exclude, l.skip)

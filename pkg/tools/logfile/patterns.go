@@ -86,8 +86,8 @@ func (x *Exclusions) Add(pattern string) error {
 	return nil
 }
 
-// hasFile reports whether a file is left out. The rotated files of a log are left out with the log.
-func (x Exclusions) hasFile(path string) bool {
+// HasFile reports whether a file is left out. The rotated files of a log are left out with the log.
+func (x Exclusions) HasFile(path string) bool {
 	path = absolute(path)
 	has := func(path string) bool { return namesPath(x.names, filepath.Base(path)) || namesPath(x.paths, path) }
 	return isDockerState(path) || len(x.names)+len(x.paths) > 0 && (has(path) || has(LogName(path)))

@@ -36,6 +36,9 @@ func (p *pusher) watchCluster(ctx context.Context, _ []string) error {
 	var emitting sync.Mutex
 	recent := lru.New[string, bool](recentBytes)
 	emit := func(line kube.Line) {
+		if p.flags.exclude.HasFile(line.LogFile()) {
+			return
+		}
 		emitting.Lock()
 		defer emitting.Unlock()
 		item := p.flags.itemOf(line)
