@@ -143,7 +143,7 @@ func linesArriveOnce(n node) {
 	n.await("the files are deleted", func() bool { return !strings.Contains(n.run("ls /var/log/pods"), "count-0") })
 	n.run(`kubectl -n logs rollout restart daemonset/logs-logstore-shipper &&
 		kubectl -n logs rollout status daemonset/logs-logstore-shipper`)
-	const copies = "find /var/lib/logstore-shipper/logs/logs -path '*.unread/*'"
+	const copies = "find /var/lib/logstore-shipper/logs/logs -name '*.tmp-unread-*'"
 	require.NotEmpty(n, n.run(copies))
 
 	n.run("kubectl -n logs scale statefulset/logs-logstore --replicas=1")

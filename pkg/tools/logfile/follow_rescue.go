@@ -36,9 +36,9 @@ func (f *Follower) Unread() (bytes int64) {
 	return bytes
 }
 
-// Rescue copies the unread rest of the deleted files into a directory, up to some bytes, and tells what is lost. Only
-// Positions and Close may follow.
-func (f *Follower) Rescue(dir string, room int64) {
+// Rescue copies the unread rest of the deleted files to paths with a prefix, up to some bytes, and tells what is lost.
+// Only Positions and Close may follow.
+func (f *Follower) Rescue(prefix string, room int64) {
 	f.scan()
 	for _, s := range f.suspects {
 		if s.original.condition == deleted {
@@ -50,7 +50,7 @@ func (f *Follower) Rescue(dir string, room int64) {
 			continue
 		}
 		path, size := t.Path, t.Content.Size
-		copied, err := f.copyRest(t, dir, room)
+		copied, err := f.copyRest(t, prefix, room)
 		if room -= copied; err != nil {
 			f.cfg.Problem(fmt.Errorf("%s was deleted, and %d unread bytes are lost: %w", path, t.unread(), err))
 		} else if lost := size - t.Content.Size; lost > 0 {
@@ -62,7 +62,7 @@ func (f *Follower) Rescue(dir string, room int64) {
 var errNoRoom = errors.New("there is no room for a copy")
 
 // copyRest moves a content to a copy of at most room bytes, and returns their number.
-func (f *Follower) copyRest(t *followed, dir string, room int64) (copied int64, err error) {
+func (f *Follower) copyRest(t *followed, prefix string, room int64) (copied int64, err error) {
 	var from int64
 	if plain, _ := f.isPlain(t); plain {
 		from = t.Offset
@@ -72,10 +72,8 @@ func (f *Follower) copyRest(t *followed, dir string, room int64) (copied int64, 
 	if rest <= 0 {
 		return 0, errNoRoom
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return 0, err
-	}
-	file, err := os.CreateTemp(dir, "")
+	dir, name := filepath.Split(prefix)
+	file, err := os.CreateTemp(dir, name+"*")
 	if err != nil {
 		return 0, err
 	}
@@ -111,14 +109,7 @@ func (f *Follower) RemoveCopies(awaits func(log string) bool) {
 	}
 }
 
-// StrayCopies returns the files in the directory of Rescue that belong to no position, as after a kill.
-func (f *Follower) StrayCopies(dir string) (paths []string) {
-	entries, _ := os.ReadDir(dir) // Most often there is no directory.
-	for _, entry := range entries {
-		path := filepath.Join(dir, entry.Name())
-		if !slices.ContainsFunc(f.files, func(t *followed) bool { return t.Copy == path }) {
-			paths = append(paths, path)
-		}
-	}
-	return paths
+// HasCopy reports whether a copy of Rescue belongs to a position. After a kill it may not.
+func (f *Follower) HasCopy(path string) bool {
+	return slices.ContainsFunc(f.files, func(t *followed) bool { return t.Copy == path })
 }

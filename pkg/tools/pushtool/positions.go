@@ -46,13 +46,31 @@ func lockPositions(path string) (*positionsFile, error) {
 	if err != nil {
 		return nil, errPositionsInUse
 	}
-	entries, _ := os.ReadDir(filepath.Dir(path)) // What a kill has left behind only takes room.
-	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), filepath.Base(path)+".tmp-") {
-			_ = os.Remove(filepath.Join(filepath.Dir(path), entry.Name()))
+	f := &positionsFile{path: path, lock: lock}
+	for _, left := range f.beside(temporaryInfix) {
+		if !strings.HasPrefix(left, path+copyInfix) {
+			_ = os.Remove(left) // What a kill has left behind only takes room.
 		}
 	}
-	return &positionsFile{path: path, lock: lock}, nil
+	return f, nil
+}
+
+const (
+	temporaryInfix = ".tmp-"
+	// copyInfix marks the unread rest of a deleted file. No mask has seen it, so it is named like a temporary file:
+	// a release that does not know copies then removes it.
+	copyInfix = temporaryInfix + "unread-"
+)
+
+// beside returns the paths that continue that of the file with an infix.
+func (f *positionsFile) beside(infix string) (paths []string) {
+	entries, _ := os.ReadDir(filepath.Dir(f.path)) // A directory that cannot be read has none.
+	for _, entry := range entries {
+		if path := filepath.Join(filepath.Dir(f.path), entry.Name()); strings.HasPrefix(path, f.path+infix) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // openPositions locks the file of -positions, or else the default file of the command. Without a place for the default
@@ -200,25 +218,20 @@ func appendDurably(path string, text []byte) error {
 func (f *positionsFile) owns(path string) bool {
 	rest, ok := strings.CutPrefix(path, f.path)
 	return f.path != "" && ok &&
-		(rest == "" || rest == ".lock" || rest == atomicfile.DamagedSuffix || strings.HasPrefix(rest, ".tmp-") ||
-			filepath.Dir(path) == f.copies())
+		(rest == "" || rest == ".lock" || rest == atomicfile.DamagedSuffix || strings.HasPrefix(rest, temporaryInfix))
 }
 
-// copies returns the directory for the unread rest of deleted files.
-func (f *positionsFile) copies() string { return f.path + ".unread" }
-
-// maxCopies bounds the size of that directory.
+// maxCopies bounds the size of all copies.
 const maxCopies = 1 << 30
 
-// roomForCopies returns the bytes that may be added to it. Half of the free disk stays, also for the positions.
+// roomForCopies returns the bytes that may be added to them. Half of the free disk stays, also for the positions.
 func (f *positionsFile) roomForCopies() int64 {
 	if f.path == "" {
 		return 0
 	}
 	room := int64(maxCopies)
-	entries, _ := os.ReadDir(f.copies()) // Most often there is no directory.
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil {
+	for _, path := range f.beside(copyInfix) {
+		if info, err := os.Stat(path); err == nil {
 			room -= diskbudget.Occupied(info)
 		}
 	}

@@ -1,6 +1,7 @@
 package pushtool
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -12,6 +13,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/push/wire"
+	"logstore/pkg/tools/client"
 )
 
 // numberedLines returns lines of the kubelet, and their texts.
@@ -29,7 +33,7 @@ func TestAStopDuringAnOutageKeepsTheLinesOfDeletedFiles(t *testing.T) {
 		positions := filepath.Join(s.logs, "positions")
 		args := []string{"-batch-lines=100", "-positions", positions, s.logs}
 		copies := func() []string {
-			paths, err := filepath.Glob(positions + ".unread/*")
+			paths, err := filepath.Glob(positions + ".tmp-unread-*")
 			require.NoError(s, err)
 			return paths
 		}
@@ -73,15 +77,17 @@ func TestAStopDuringAnOutageKeepsTheLinesOfDeletedFiles(t *testing.T) {
 
 func TestLinesWithoutRoomOrCopyCountAsLost(t *testing.T) {
 	asService(t, func(s *service) {
-		positions := filepath.Join(s.home, "positions")
+		positions := filepath.Join(s.home, "state", "positions")
 		args := []string{"-batch-lines=1", "-positions", positions, s.logs}
-		require.NoError(s, os.WriteFile(positions+".unread", nil, 0o600), "no directory can be made")
 		s.failWith(http.StatusServiceUnavailable)
 		s.write("a.log", "one\ntwo\n")
 		stop := s.start(args...)
 		time.Sleep(5 * time.Second)
 		require.NoError(s, os.Remove(filepath.Join(s.logs, "a.log")))
+		state := filepath.Dir(positions)
+		require.NoError(s, os.Rename(state, state+".away"), "no copy can be made")
 		_ = stop()
+		require.NoError(s, errors.Join(os.RemoveAll(state), os.Rename(state+".away", state)))
 		require.Contains(s, s.notes.String(), "a.log was deleted, and 4 unread bytes are lost")
 
 		s.answerWith(nil)
@@ -95,12 +101,11 @@ func TestPositionsWithACopy(t *testing.T) {
 	text, err := os.ReadFile("testdata/positions-copy.json")
 	require.NoError(t, err)
 	asService(t, func(s *service) {
-		require.NoError(s, os.Mkdir(filepath.Join(s.logs, "positions.unread"), 0o700))
-		s.write("positions.unread/1", "one\ntwo\n")
+		s.write("positions.tmp-unread-1", "one\ntwo\n")
 		s.write("positions", strings.ReplaceAll(string(text), `"/srv/logs`, `"`+s.logs))
 		_ = s.runFor(time.Minute, "-positions", filepath.Join(s.logs, "positions"), s.logs)
 		require.Equal(s, []string{"two"}, s.lines())
-		require.NoFileExists(s, filepath.Join(s.logs, "positions.unread/1"))
+		require.NoFileExists(s, filepath.Join(s.logs, "positions.tmp-unread-1"))
 	})
 }
 
@@ -109,7 +114,7 @@ func TestAContainersLongLineIsCutBetweenCharacters(t *testing.T) {
 		{250_000, 256 << 10, 1},
 		{300_000, 1 << 20, 2}, // The store might truncate it.
 		{100_000, 64 << 10, 2},
-		{5 << 20, 256 << 10, 21},
+		{5 << 20, 256 << 10, 23},
 	} {
 		asService(t, func(s *service) {
 			line := "x" + strings.Repeat("é", c.size/2)
@@ -122,6 +127,26 @@ func TestAContainersLongLineIsCutBetweenCharacters(t *testing.T) {
 			_ = s.runFor(time.Minute, s.logs)
 			require.Len(s, s.linesByTime(), c.parts, c)
 			require.Equal(s, len(line), strings.Count(strings.Join(s.lines(), "|"), "é")*2+1, c)
+		})
+	}
+}
+
+func TestALineThatAMaskLengthensIsSentInParts(t *testing.T) {
+	for _, size := range []int{256<<10 - 2, 300_000} {
+		asService(t, func(s *service) {
+			line := strings.Repeat("x", size)
+			s.write("a.log", "1999-12-31T23:00:00.000000001Z stdout F "+line+"\n")
+			s.answerWith(func(streams []wire.PushStream) (bool, error) {
+				const added = 5
+				isTooLong := func(e wire.PushEntry) bool { return len(e.Line)+added > 256<<10 }
+				if slices.ContainsFunc(streams[0].Entries, isTooLong) {
+					const message = "max entry size '262144' bytes exceeded"
+					return false, &client.StatusError{Status: http.StatusBadRequest, Message: message}
+				}
+				return true, nil
+			})
+			_ = s.runFor(time.Minute, s.logs)
+			require.Len(s, strings.Join(s.lines(), ""), size)
 		})
 	}
 }
