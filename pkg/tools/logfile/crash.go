@@ -169,44 +169,16 @@ func hasHeader(line []byte) bool {
 	return hasPrefix(line, `{"`) || hasLevel(line, false) || logline.Parse(line).Time != nil
 }
 
-// nextRawOrCrash is nextRaw, but returns all lines of a crash report together, and an error together with the trace
-// that has arrived with it. No other line waits for the next one.
+// nextRawOrCrash is nextRaw, but returns all lines of a crash report together. No other line waits for the next one.
 func (r *Reader) nextRawOrCrash() (Entry, error) {
+	begin := r.lines.offset
 	e, err := r.nextRaw()
 	if err != nil {
 		return e, err
 	}
+
 	crash := newReport(e.Text, logline.ReportLineOf(e.Text))
-	if !crash.begun && r.precedesOwnTrace(e.Text) {
-		first, _ := r.lines.next() // The line is buffered.
-		e.Text, e.End = append(append(e.Text, '\n'), first...), r.lines.offset
-		crash = report{begun: true, own: true, awaitsException: hasPrefix(first, "Traceback ")}
-	}
-	if crash.begun {
-		r.readReport(&e, crash)
-	}
-	return e, nil
-}
-
-// precedesOwnTrace reports whether a line is an error, and a trace follows in what has been read. A logger of JSON has
-// its traces within its objects. A warning takes no trace, since nothing tells its own from the program's crash.
-func (r *Reader) precedesOwnTrace(line []byte) bool {
-	next, rest, isBuffered := bytes.Cut(r.lines.buf[r.lines.at:r.lines.end], []byte{'\n'})
-	if !isBuffered || hasPrefix(line, "{") || len(line)+len(next) >= r.opts.MaxText {
-		return false
-	}
-	kind := logline.ReportLineOf(next)
-	second, _, _ := bytes.Cut(rest, []byte{'\n'})
-	if kind != logline.Traceback && !logline.IsFrame(next) &&
-		(!isClass(kind) || !hasQualifiedClass(next) && !logline.IsFrame(second)) {
-		return false
-	}
-	return !logline.IsFrame(line) && levelOfEntry(line).IsError()
-}
-
-// readReport adds the lines that continue a report to the entry of its first line.
-func (r *Reader) readReport(e *Entry, crash report) {
-	for begin, blank := e.End-1, 0; !r.isDue(begin); {
+	for blank := 0; crash.begun && !r.isDue(begin); {
 		line, err := r.lines.next()
 		if err != nil {
 			break // The next call gets the error again.
@@ -226,4 +198,5 @@ func (r *Reader) readReport(e *Entry, crash report) {
 		e.End = r.lines.offset
 		blank = 0
 	}
+	return e, nil
 }

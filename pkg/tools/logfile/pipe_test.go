@@ -7,29 +7,19 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestTracesInAPipe(t *testing.T) {
+// Nothing tells a line's own trace from the crash of its program, and a rule for the line must not take the crash.
+func TestATraceInAPipeIsAnEntry(t *testing.T) {
 	const (
 		python = "Traceback (most recent call last):\n  File \"a.py\", line 3, in save\n    pay()\nTimeoutError: late"
-		java   = "java.io.IOException: Broken pipe\n\tat com.example.Shop.save(Shop.java:7)"
-		frames = "    at pay (/app/pay.js:3:9)\n    at main (/app/main.js:7:1)"
 		chain  = "\n\nDuring handling of the above exception, another exception occurred:\n\n"
+		java   = "java.io.IOException: Broken pipe\n\tat com.example.Shop.save(Shop.java:7)"
+		node   = "Error: late\n    at pay (/app/pay.js:3:9)\n    at main (/app/main.js:7:1)"
 	)
-	for _, entries := range [][]string{
-		{"ERROR cannot save\n" + python, "INFO paid", "ERROR cannot save\n" + python},
-		{"ERROR cannot save\n" + python + chain + python, "INFO paid"},
-		{"ERROR cannot save\n" + java, "INFO paid"},
-		{"ERROR cannot save: Error: late\n" + frames, "INFO paid"},
-		{"ERROR cannot save\nError: late\n" + frames, "INFO paid"},
-		{"INFO started", python, "INFO paid"},
-		{"ERROR cannot save", "Error: no such file", "INFO paid"},
-		{`{"level":"error"}`, python, "INFO paid"},
-		{"ERROR cannot save\n" + python, python},
-		// Each of these may have ended its program.
-		{"WARNING no settings", python},
-		{"WARNING no settings", python + chain + strings.Replace(python, "in save", "in <module>", 1)},
-		{"WARN no settings", java},
-		{"WARN no settings", "Error: late\n" + frames},
-	} {
-		assert.Equal(t, entries, textsOf(t, strings.Join(entries, "\n")+"\n", Options{Raw: true, JoinCrashes: true}))
+	for _, line := range []string{"INFO started", "WARNING no settings", "ERROR login failed password=hunter2"} {
+		for _, trace := range []string{python, python + chain + python, java, node} {
+			entries := []string{line, trace, "INFO started again"}
+			input := strings.Join(entries, "\n") + "\n"
+			assert.Equal(t, entries, textsOf(t, input, Options{Raw: true, JoinCrashes: true}))
+		}
 	}
 }

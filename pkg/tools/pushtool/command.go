@@ -102,8 +102,8 @@ dies and for each Event that is a warning. The Helm chart runs both commands:
   logstore push -follow -node=$NODE /var/log/pods
   logstore push -kubernetes-events
 
-Lines of the standard input get the time at which they were read, unless -input=log is given. Only crashes are joined, and
-an error with its trace, unless -first-line is given:
+Lines of the standard input get the time at which they were read, unless -input=log is given. Only the lines of a crash are joined,
+unless -first-line is given:
 
   journalctl -f -o cat | logstore push -label app=journal -label host=$HOSTNAME
   unzip -p logs.zip app.log | logstore push -label app=shop -input=log
