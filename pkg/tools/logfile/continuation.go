@@ -91,10 +91,14 @@ func (r *Reader) wouldHideError(line []byte, kind logline.ReportLine) bool {
 // exceptionData matches the values that an exception prints below its frames, such as "Error Number:1205,State:51".
 var exceptionData = regexp.MustCompile(`^[\w ]+:[\w-]+(,[\w ]+:[\w-]+)+$`)
 
+// opensException matches the start of an entry whose first line ends within a bracket that begins with an exception.
+// Other brackets need not close: those of colours, or of a character that the exception quotes.
+var opensException = regexp.MustCompile(`^.* (\[)[\w.$]+(?:Error|Exception): [^[\]\n]*(?:\n|$)`)
+
 // isInQuotedException reports whether an entry quotes an exception in a bracket that is still open.
 func isInQuotedException(entry []byte) bool {
-	first, _, _ := bytes.Cut(entry, []byte{'\n'})
-	return quotesException(first) && bytes.Count(entry, []byte{'['}) > bytes.Count(entry, []byte{']'})
+	m := opensException.FindSubmatchIndex(entry)
+	return m != nil && bytes.Count(entry[m[2]:], []byte{'['}) > bytes.Count(entry[m[2]:], []byte{']'})
 }
 
 // hasUnreadableDate reports whether a line has its time of day where the headers of the text have theirs, but no date
