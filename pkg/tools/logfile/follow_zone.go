@@ -81,8 +81,10 @@ func (w *zoneWatch) look(size int64) {
 	}
 }
 
-// datedName matches the date in names such as app-2025-03-14.log, with a time of day or a count after it.
-var datedName = regexp.MustCompile(`[._-]` + rotationDate + `([_T-]?\d\d){0,3}([._-]\d{1,3})?(\.[A-Za-z]+)$`)
+// datedName matches the date in names such as app-2025-03-14.log, with a time of day or a count after it, and a Unix
+// time in its place.
+var datedName = regexp.MustCompile(
+	`[._-](?:` + rotationDate + `|20\d\d\.\d\d\.\d\d|1[5-9]\d{8})([_T-]?\d\d){0,3}([._-]\d{1,3})?(\.[A-Za-z]+)$`)
 
 // zoneKeyOf returns the key of a log in Follower.zones. The files of several days share it. Files that differ in
 // another number, such as 10.0.0.1.log and 10.0.0.2.log, may be of several senders.

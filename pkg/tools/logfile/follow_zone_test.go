@@ -9,7 +9,8 @@ import (
 func TestOnlyTheFilesOfSeveralTimesShareAZone(t *testing.T) {
 	for _, name := range []string{
 		"app-2027-01-10.log", "app-2027-01-10-09.log", "app-2027011009.log", "app.202701100900.log",
-		"app-20270110090000.log", "app-2027-01-10T09-00-00.log", "app-2027-01-10.3.log",
+		"app-20270110090000.log", "app-2027-01-10T09-00-00.log", "app-2027-01-10.3.log", "app.2027.01.10.log",
+		"app-1799585000.log",
 	} {
 		assert.Equal(t, "app.log", zoneKeyOf(name), name)
 	}
