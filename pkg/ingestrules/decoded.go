@@ -1,6 +1,7 @@
 package ingestrules
 
 import (
+	"bytes"
 	"regexp"
 	"slices"
 	"sort"
@@ -43,7 +44,9 @@ func (x *expression) withDecoded(sent []span, text []byte, layers []escapes.Laye
 	for _, s := range x.findDecoded(text, layers) {
 		i, isKnown := slices.BinarySearchFunc(sent, s.start, func(s span, start int) int { return s.start - start })
 		switch {
-		case !isKnown, s.end > sent[i].end && escapes.Begins(text[sent[i].end:]):
+		case !isKnown:
+			all = append(all, withinURL(s.span, text))
+		case s.end > sent[i].end && escapes.Begins(text[sent[i].end:]):
 			// A known secret grows only if an escape has stopped it. Otherwise the expression knows these escapes.
 			all = append(all, s.span)
 		case s.end < sent[i].end && (text[s.end] == '\x1b' || text[s.end] == '\\' && s.isQuoted):
@@ -54,6 +57,17 @@ func (x *expression) withDecoded(sent []span, text []byte, layers []escapes.Laye
 		}
 	}
 	return all
+}
+
+// withinURL ends a secret with its URL, at a space that is not escaped. So password=%27OR+1 does not take the status of
+// its request for the rest of a quoted password.
+func withinURL(s span, text []byte) span {
+	const escape = len("%27")
+	isOpen := s.start >= escape && text[s.start-escape] == '%' && !bytes.HasPrefix(text[s.end:], []byte("%"))
+	if space := bytes.IndexByte(text[s.start:s.end], ' '); isOpen && space > 0 {
+		s.end = s.start + space
+	}
+	return s
 }
 
 // findDecoded returns the secrets of the decoded forms of a text.

@@ -1,6 +1,7 @@
 package ingestrules
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -151,10 +152,18 @@ func plainMask(text []byte, x *expression) string {
 		spans = append(spans, span{start: dec.SentPosition(s.start), end: dec.SentPosition(s.end)})
 	}
 	var sent []span
-	for _, match := range x.re.FindAllSubmatchIndex(text, -1) {
+	matches := x.re.FindAllSubmatchIndex(text, -1)
+	first, _, readsFirst := bytes.Cut(text, []byte("\n"))
+	if readsFirst = readsFirst && x.unanchored != nil; readsFirst {
+		matches = append(matches, x.re.FindAllSubmatchIndex(first, -1)...)
+	}
+	for _, match := range matches {
 		if s := secretOf(match, 0); s.start < s.end {
 			sent = append(sent, s)
 		}
+	}
+	if readsFirst {
+		sent = merge(sent)
 	}
 	unguarded := *x
 	unguarded.guard = mustGuard("")
