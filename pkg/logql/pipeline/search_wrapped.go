@@ -86,7 +86,8 @@ func (q question) readsWrapped() bool {
 // lacksWrappedValues reports whether wrapped lines may have values for a question that the column of a field lacks.
 func lacksWrappedValues(b *skipindex.Block, q question, f *skipindex.Field) bool {
 	hidesAll := func() bool { return logline.WrappingOf(raw(q.name)) == logline.NeverWraps && coversLines(b, f.Column) }
-	return q.readsWrapped() && !hidesAll() && wrappingIn(b) != logline.NeverWraps
+	// Most blocks have no wrapper, which is cheaper to tell than decoding a column of numbers.
+	return q.readsWrapped() && wrappingIn(b) != logline.NeverWraps && !hidesAll()
 }
 
 // outlinesLackRequests reports whether a wrapped line of a block may have a request that its outline lacks.
