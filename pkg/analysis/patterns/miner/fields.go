@@ -59,14 +59,16 @@ func escapedLength(text string, decoded int) (n int) {
 	const escapedRune = len(`\u0022`)
 	var buf [2 * escapedRune]byte
 	for n < len(text) && decoded > 0 {
-		size := 1
+		if text[n] != '\\' {
+			n, decoded = n+1, decoded-1
+			continue
+		}
+		size := 2
 		switch rest := text[n:]; {
 		case strings.HasPrefix(rest, `\ud8`), strings.HasPrefix(rest, `\uD8`): // The usual surrogates come in pairs.
 			size = 2 * escapedRune
 		case strings.HasPrefix(rest, `\u`):
 			size = escapedRune
-		case rest[0] == '\\':
-			size = 2
 		}
 		size = min(size, len(text)-n)
 		unquoted, _ := logline.AppendUnquoted(buf[:0], bytesOf(text[n:n+size]))
