@@ -65,6 +65,10 @@ func (a *memTracker) load(b *chunk.Batch, s *blockplan.Step) error {
 	if err := a.reload(b, s); err != nil {
 		return err
 	}
+	// The release that wrote these levels counted them without reading, and its alerts must not fail after an upgrade.
+	if s.Reason == blockplan.MetadataWithoutColumn && s.Described != nil && s.Described.HasOlderLevels() {
+		return nil
+	}
 	return a.lim.Budget.Read(int64(len(b.Buf)), a.lim)
 }
 
