@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"logstore/internal/redact"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/model/warn"
 )
@@ -24,8 +25,14 @@ func WithWarnings(ctx context.Context) (context.Context, *Warnings) {
 	return context.WithValue(ctx, warningsKey{}, w), w
 }
 
-// Warn adds a new warning to those of the context, if it gathers them.
+// Warn adds a new warning to those of the context, if it gathers them. An error among the arguments does not tell
+// where the store keeps its data.
 func Warn(ctx context.Context, kind warn.Kind, format string, args ...any) {
+	for i, arg := range args {
+		if err, ok := arg.(error); ok {
+			args[i] = redact.Places(err.Error())
+		}
+	}
 	PassOn(ctx, []string{kind.Text(format, args...)})
 }
 
