@@ -45,7 +45,7 @@ type NoteConfig struct {
 	Logger *slog.Logger
 }
 
-// OpenDeletesNote reads the note. It must be called with the lock, and before the write-ahead log is opened. It returns
+// OpenDeletesNote reads the note. A store calls it with the lock, and before the write-ahead log is opened. It returns
 // nil without such a log.
 func (d Dir) OpenDeletesNote(cfg NoteConfig) *DeletesNote {
 	if d.WAL == "" {
@@ -95,9 +95,13 @@ func (n *DeletesNote) Advance(upTo time.Time) {
 	n.Raise(upTo)
 }
 
-// BeforeMigration advances the note of a stopped store, so that the requests which a migration brings cost it no line.
-func (n *DeletesNote) BeforeMigration() {
+// BeforeMigration advances the note, so that the requests which a migration brings cost the store no line, even if it
+// is killed before it has seen them. A running store without a note would let one go stale, and gets none.
+func (n *DeletesNote) BeforeMigration(isRunning bool) {
 	if n.upTo.IsZero() {
+		if isRunning {
+			return
+		}
 		n.begin()
 	}
 	n.Advance(time.Now())

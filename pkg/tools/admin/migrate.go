@@ -185,15 +185,17 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	return err
 }
 
-// spareUnflushed keeps the delete requests that a migration brings away from the unflushed lines of a stopped
+// spareUnflushed keeps the delete requests that a migration brings away from the unflushed lines of its
 // destination. If the source's own store moves, its requests are meant for those lines.
 func spareUnflushed(ctx context.Context, from, to *opened, requests *deletes.Store) {
 	dir := to.memberDir()
-	if dir.IsSignedFor(from.IndexPlaces()) || !dir.Status(ctx, memberdir.Question{Bucket: to.Bucket}).IsStopped() {
+	status := dir.Status(ctx, memberdir.Question{Bucket: to.Bucket})
+	isRunning := !status.RunsSince.IsZero()
+	if dir.IsSignedFor(from.IndexPlaces()) || !status.IsStopped() && !isRunning {
 		return
 	}
 	if requests.Refresh(ctx) == nil { // The migration reports what it cannot read.
 		note := memberdir.NoteConfig{Requests: requests, Logger: slog.New(slog.DiscardHandler)}
-		dir.OpenDeletesNote(note).BeforeMigration()
+		dir.OpenDeletesNote(note).BeforeMigration(isRunning)
 	}
 }

@@ -24,4 +24,19 @@ func TestMigrationAdvancesOnlyTheDestinationsOwnDeletesNote(t *testing.T) {
 	dir.Sign(to.open().IndexPlaces())
 	from.migrateTo(to, cli.ExitOK, "-write")
 	require.FileExists(t, note)
+
+	before, err := os.ReadFile(note)
+	require.NoError(t, err)
+	held, err := dir.Lock()
+	require.NoError(t, err)
+	defer func() { require.NoError(t, held.Release()) }()
+	dir.Sign(to.open().IndexPlaces())
+	from.migrateTo(to, cli.ExitOK, "-write")
+	after, err := os.ReadFile(note)
+	require.NoError(t, err)
+	require.NotEqual(t, string(before), string(after), "a running store may be killed before it sees the requests")
+
+	require.NoError(t, os.Remove(note))
+	from.migrateTo(to, cli.ExitOK, "-write")
+	require.NoFileExists(t, note, "a running store without a note would let it go stale")
 }
