@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
@@ -26,6 +27,9 @@ type Left struct {
 	Note string `json:"note"`
 }
 
+// leftTimeout bounds all lookups together. Each term takes a few, and a map with changing keys has a name for each.
+const leftTimeout = time.Minute
+
 // leftFinder widens the search of a deletion.
 type leftFinder struct {
 	lookups
@@ -37,6 +41,8 @@ type leftFinder struct {
 
 // Left returns what a result of ParseForDeletion leaves in a time range, or nil if it leaves nothing.
 func (q *Query) Left(ctx context.Context, store Querier, interval model.Interval) *Left {
+	ctx, cancel := context.WithTimeout(ctx, leftTimeout)
+	defer cancel()
 	f := &leftFinder{parsed: q, left: Left{Search: q.search.Text}}
 	f.lookups = lookups{ctx: ctx, querier: store, interval: interval, selector: q.selector}
 	f.fixed = q.search.Texts(slices.DeleteFunc(slices.Clone(q.search.Nodes), func(n *searchexpr.Node) bool {
