@@ -98,7 +98,7 @@ var opensException = regexp.MustCompile(`^.* (\[)[\w.$]+(?:Error|Exception): [^[
 // isInQuotedException reports whether an entry quotes an exception in a bracket that is still open.
 func isInQuotedException(entry []byte) bool {
 	m := opensException.FindSubmatchIndex(entry)
-	return m != nil && bytes.Count(entry[m[2]:], []byte{'['}) > bytes.Count(entry[m[2]:], []byte{']'})
+	return len(m) > 2 && bytes.Count(entry[m[2]:], []byte{'['}) > bytes.Count(entry[m[2]:], []byte{']'})
 }
 
 // hasUnreadableDate reports whether a line has its time of day where the headers of the text have theirs, but no date
