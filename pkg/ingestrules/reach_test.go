@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/assert"
 
+	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
 )
 
@@ -54,6 +55,7 @@ func TestAQuoteInAPasswordEndsNoMask(t *testing.T) {
 func TestAWrappedErrorIsNotDroppedByAnInnerField(t *testing.T) {
 	for line, want := range map[string]bool{
 		"ERROR failed status=1 ": false, "WARN slow upstream status=200 ": false, "INFO done status=0 ": true,
+		"Main process exited, code=exited, status=203 ": false,
 	} {
 		for _, wrapper := range []string{`{"stream":"stdout","log":"`, `{"version":"1.1","level":6,"short_message":"`} {
 			e := wire.PushEntry{Line: []byte(wrapper + line + secret + `\n"}`)}
@@ -61,6 +63,13 @@ func TestAWrappedErrorIsNotDroppedByAnInnerField(t *testing.T) {
 			assert.Equal(t, [2]bool{want, true}, [2]bool{dropped, masked}, string(e.Line))
 		}
 	}
+}
+
+func TestAWrappedLineThatItsLabelCallsAnErrorIsKept(t *testing.T) {
+	e := wire.PushEntry{Line: []byte(`{"log":"INFO done status=1 ` + secret + `\n"}`)}
+	e.Metadata = []model.Pair{{Name: "detected_level", Value: "error"}}
+	dropped, _ := outcome(t, "status<400", map[string]string{"level": "error"}, e)
+	assert.False(t, dropped)
 }
 
 func TestAWrappedRequestIsDroppedAtAnyLevel(t *testing.T) {
