@@ -11,6 +11,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/blockplan"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )
 
@@ -65,11 +66,18 @@ func (a *memTracker) load(b *chunk.Batch, s *blockplan.Step) error {
 	if err := a.reload(b, s); err != nil {
 		return err
 	}
-	// The release that wrote these levels counted them without reading, and its alerts must not fail after an upgrade.
-	if s.Reason == blockplan.MetadataWithoutColumn && s.Described != nil && s.Described.HasOlderLevels() {
+	if isReadForOlderLevels(s) {
 		return nil
 	}
 	return a.lim.Budget.Read(int64(len(b.Buf)), a.lim)
+}
+
+// isReadForOlderLevels reports whether a block is read because the levels in its skip index are outdated. The release
+// that wrote them counted errors without reading, and its alerts must not fail at the limit after an upgrade.
+func isReadForOlderLevels(s *blockplan.Step) bool {
+	b := s.Described
+	return b != nil && (s.Reason == blockplan.MetadataWithoutColumn && b.HasOlderLevels() ||
+		s.Reason == blockplan.Undecided && pipeline.HasOlderMarks(b))
 }
 
 // reload is load for a block that the limit of bytes has counted already.
