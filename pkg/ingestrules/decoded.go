@@ -59,13 +59,13 @@ func (x *expression) withDecoded(sent []span, text []byte, layers []escapes.Laye
 	return all
 }
 
-// withinURL ends a secret with its URL, at a space that is not escaped. So password=%27OR+1 does not take the status of
-// its request for the rest of a quoted password.
+// withinURL ends a secret with its value in a URL, at a blank or an & that is not escaped. So password=%27OR+1 does not
+// take the status of its request for the rest of a quoted password.
 func withinURL(s span, text []byte) span {
 	const escape = len("%27")
 	isOpen := s.start >= escape && text[s.start-escape] == '%' && !bytes.HasPrefix(text[s.end:], []byte("%"))
-	if space := bytes.IndexByte(text[s.start:s.end], ' '); isOpen && space > 0 {
-		s.end = s.start + space
+	if length := bytes.IndexAny(text[s.start:s.end], " \t&"); isOpen && length > 0 {
+		s.end = s.start + length
 	}
 	return s
 }

@@ -43,6 +43,7 @@ func TestATraceBelowALineStopsNoMask(t *testing.T) {
 func TestASecretEndsWithItsURL(t *testing.T) {
 	const quoted = `password=(?:'([^']*)'|'(\w.*))`
 	assert.Equal(t, "GET /?password=%27[masked] 500 3 ms", maskedBy(t, quoted, "GET /?password=%27OR+1%3D1 500 3 ms"))
+	assert.Equal(t, "/?password=%27[masked]&user=ann\t500", maskedBy(t, quoted, "/?password=%27OR&user=ann\t500"))
 	assert.Equal(t, "password=%27[masked]%27 500", maskedBy(t, quoted, "password=%27a b%27 500"))
 	assert.Equal(t, `/a%20b password=\u0027[masked]`, maskedBy(t, quoted, `/a%20b password=\u0027a b`))
 }
