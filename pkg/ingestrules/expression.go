@@ -69,21 +69,11 @@ func compileExpression(text string) (*expression, error) {
 // each of them. Further matches are masked at their full length.
 const maxRestarts = 32
 
-// find appends the secrets of all matches. An anchor also matches at the end of the first line, or a stack trace below
-// that line would keep password=(.*)$ from matching.
-func (x *expression) find(spans []span, text []byte) []span {
-	first, _, hasMore := bytes.Cut(text, []byte{'\n'})
-	if !hasMore || x.unanchored == nil {
-		return x.findAll(spans, text)
-	}
-	return append(spans, merge(x.findAll(x.findAll(nil, first), text))...)
-}
-
-// findAll is find for a text as a whole.
+// find appends the secrets of all matches.
 //
 // An expression such as password=(\S+) would run from a JSON string into all members that follow it. So a secret ends
 // with the token in which it begins, if the expression also matches that much, and the search resumes there.
-func (x *expression) findAll(spans []span, text []byte) []span {
+func (x *expression) find(spans []span, text []byte) []span {
 	doc := newDocument(text)
 	for from, restarts := 0, 0; from >= 0; restarts++ {
 		base := from

@@ -1,7 +1,6 @@
 package ingestrules
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -152,18 +151,10 @@ func plainMask(text []byte, x *expression) string {
 		spans = append(spans, span{start: dec.SentPosition(s.start), end: dec.SentPosition(s.end)})
 	}
 	var sent []span
-	matches := x.re.FindAllSubmatchIndex(text, -1)
-	first, _, readsFirst := bytes.Cut(text, []byte("\n"))
-	if readsFirst = readsFirst && x.unanchored != nil; readsFirst {
-		matches = append(matches, x.re.FindAllSubmatchIndex(first, -1)...)
-	}
-	for _, match := range matches {
+	for _, match := range x.re.FindAllSubmatchIndex(text, -1) {
 		if s := secretOf(match, 0); s.start < s.end {
 			sent = append(sent, s)
 		}
-	}
-	if readsFirst {
-		sent = merge(sent)
 	}
 	unguarded := *x
 	unguarded.guard = mustGuard("")

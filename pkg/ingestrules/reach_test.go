@@ -34,12 +34,6 @@ func TestAnchorsMatchOnlyAtTheEndsOfLines(t *testing.T) {
 		maskedBy(t, `^([\d.]+)`, `{"url":"1.2%20x","log":"203.0.113.9 - GET\n"}`))
 }
 
-func TestATraceBelowALineStopsNoMask(t *testing.T) {
-	const trace = "\nTraceback (most recent call last):\nKeyError: 7"
-	assert.Equal(t, "ERROR password=[masked]"+trace, maskedBy(t, `password=(.*)$`, "ERROR password=hunter2"+trace))
-	assert.Equal(t, "[masked] failed"+trace, maskedBy(t, `^(\S+)`, "ann failed"+trace))
-}
-
 func TestASecretEndsWithItsURL(t *testing.T) {
 	const quoted = `password=(?:'([^']*)'|'(\w.*))`
 	assert.Equal(t, "GET /?password=%27[masked] 500 3 ms", maskedBy(t, quoted, "GET /?password=%27OR+1%3D1 500 3 ms"))
