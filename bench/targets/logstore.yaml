@@ -16,6 +16,4 @@ limits_config:
   max_query_series: 100000
   max_entries_limit_per_query: 1000000
   max_query_length: 0
-  discover_service_name: []
-  discover_log_levels: false
   reject_old_samples: false
