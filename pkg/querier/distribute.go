@@ -294,9 +294,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	}
 	q.metrics.subqueries.WithLabelValues("served").Inc()
 	a.result.Stats = r.stats
-	if lines.ExportID != 0 {
-		a.result.Stats.BytesCountedBefore = r.stats.BytesProcessed - r.engine.Budget.BytesRead()
-	}
+	a.result.Stats.BytesCountedBefore = max(0, r.stats.BytesProcessed-r.engine.Budget.BytesRead())
 	addTraffic(&a.result.Stats)
 	if err != nil && !engine.IsBadQuery(err) {
 		return nil, err

@@ -139,7 +139,8 @@ type Stats struct {
 	Chunks  FetchStats
 	// BucketRequests and BucketBytes count all that the query asked of the bucket: index, skip indexes and chunks.
 	BucketRequests, BucketBytes int64
-	// BytesCountedBefore is the part of a peer's BytesProcessed that earlier pages of an export have counted.
+	// BytesCountedBefore is the part of a peer's BytesProcessed that its limit of bytes has not counted, as when earlier
+	// pages of an export have.
 	BytesCountedBefore int64
 }
 
