@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"logstore/pkg/config/bucketset"
+	"logstore/pkg/config"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
@@ -190,7 +191,9 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 func spareUnflushed(ctx context.Context, from, to *opened, requests *deletes.Store) {
 	dir := to.memberDir()
 	status := dir.Status(ctx, memberdir.Question{Bucket: to.Bucket})
-	isRunning := !status.RunsSince.IsZero()
+	// A running member of a cluster may still miss a pending request that the migration brings, and needs its note.
+	isSingle := to.cfg.Ingester.Lifecycler.Ring.KVStore.Store != config.RingMemberlist
+	isRunning := isSingle && !status.RunsSince.IsZero()
 	if dir.IsSignedFor(from.IndexPlaces()) || !status.IsStopped() && !isRunning {
 		return
 	}
