@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 
-	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config"
+	"logstore/pkg/config/bucketset"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
@@ -186,14 +186,16 @@ func (c *migrateCommand) run(ctx context.Context, o *cli.IO, _ []string) error {
 	return err
 }
 
-// spareUnflushed keeps the delete requests that a migration brings away from the unflushed lines of its
-// destination. If the source's own store moves, its requests are meant for those lines.
+// spareUnflushed keeps the delete requests that a migration brings away from the unflushed lines of a single store. If
+// the source's own store moves, its requests are meant for those lines. A member's note stays as it is, since the
+// cluster may process a pending one of these requests without that member.
 func spareUnflushed(ctx context.Context, from, to *opened, requests *deletes.Store) {
+	if to.cfg.Ingester.Lifecycler.Ring.KVStore.Store == config.RingMemberlist {
+		return
+	}
 	dir := to.memberDir()
 	status := dir.Status(ctx, memberdir.Question{Bucket: to.Bucket})
-	// A running member of a cluster may still miss a pending request that the migration brings, and needs its note.
-	isSingle := to.cfg.Ingester.Lifecycler.Ring.KVStore.Store != config.RingMemberlist
-	isRunning := isSingle && !status.RunsSince.IsZero()
+	isRunning := !status.RunsSince.IsZero()
 	if dir.IsSignedFor(from.IndexPlaces()) || !status.IsStopped() && !isRunning {
 		return
 	}
