@@ -118,7 +118,7 @@ func (f *leftFinder) longerTerms(t *searchexpr.Term) (terms []string) {
 	tried := map[string]bool{}
 	try := func(name string) {
 		key, term := searchexpr.NameOf(name).Key, searchexpr.Quote(name)+equals
-		if (strings.HasSuffix(key, "_"+t.Key) || name == t.Typed+hiddenSuffix) && !tried[key] {
+		if strings.HasSuffix(key, "_"+t.Key) && !tried[key] {
 			if tried[key] = true; f.finds(append(missed, term)...) {
 				terms, f.left.Fields = append(terms, term), append(f.left.Fields, name)
 			}
@@ -127,7 +127,6 @@ func (f *leftFinder) longerTerms(t *searchexpr.Term) (terms []string) {
 	for _, name := range f.names() {
 		try(name)
 	}
-	try(t.Typed + hiddenSuffix)
 
 	// The catalogue is bounded, and lacks the fields of plain text and of wrapped lines. So the lines that look like
 	// they have the value are read, without those whose name is known by then.

@@ -19,7 +19,6 @@ func TestDeletionSaysWhatItLeaves(t *testing.T) {
 	s.add(shop, `{"level":"INFO","mdc":{"user_id":"420"},"order":42}`)
 	s.add(shop, `{"level":"INFO","mdc":{"user_id":"42"},"user_id":42}`)
 	s.add(shop, `INFO paid {"ctx":{"user_id":42}} for ctx.user_id=42`)
-	s.add(shop, `{"host":"web-1","message":"INFO joined host=ann-laptop"}`)
 	s.add(api, "paid", "app_user_id", "42")
 	for i := range 2 * leftPage { // Newer lines have the field, or only mention it.
 		s.add(api, fmt.Sprintf([]string{"user_id=42 n=%d", `{"level":"info","msg":"user_id=42 n=%d"}`}[min(i%4, 1)], i))
@@ -45,8 +44,6 @@ func TestDeletionSaysWhatItLeaves(t *testing.T) {
 		"user_id:(7 OR 420)":               {1, "mdc.user_id"},
 		"user_id:7 OR zzz OR user_id:420":  {1, "mdc.user_id"},
 		"(INFO user_id:420) OR order:1234": {1, "mdc.user_id"},
-		"host:ann-laptop":                  {1, "host_extracted"},
-		"host:web-1":                       {},
 		"user_id:7":                        {},
 		"order:42":                         {},
 		"paid -user_id:42":                 {},
